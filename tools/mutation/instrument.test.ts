@@ -2,7 +2,7 @@ import { transformSync } from 'esbuild';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { instrument, type Site, SWITCHES } from './instrument.ts';
-import * as switches from './switches.ts';
+import * as switches from './swarm/switches.ts';
 
 /** Instruments the body of a function of `a` and `b`. */
 function plant(body: string) {

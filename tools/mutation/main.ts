@@ -1,38 +1,55 @@
-// `npm run mutate`: measures the simulator's blind spots with mutants that no one has tuned it for.
+// `npm run mutate`: measures the blind spots of the simulator and of the shell's tests, with mutants
+// that no one has tuned them for.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { printLine } from '../../sim/cli/command/output.ts';
 import { terminal } from '../../sim/cli/command/terminal.ts';
 import { readCommandLine } from '../rig/command-line.ts';
-import { writeBundle } from './bundle.ts';
+import type { Site } from './instrument.ts';
 import { readOptions, USAGE } from './options.ts';
 import { isWithin } from './sample.ts';
-import { score } from './score.ts';
-import { ThreadRunner } from './trial.ts';
+import { buildCopy } from './shell/copy.ts';
+import { testRunner } from './shell/runner.ts';
+import { scoreTests } from './shell/score.ts';
+import { writeBundle } from './swarm/bundle.ts';
+import { scoreSwarm } from './swarm/score.ts';
+import { ThreadRunner } from './swarm/trial.ts';
 
 const options = readCommandLine(USAGE, readOptions);
-const folder = mkdtempSync(join(tmpdir(), 'akamu-mutants-'));
-process.on('exit', () => rmSync(folder, { recursive: true }));
-process.on('SIGINT', () => process.exit(130));
-process.on('SIGTERM', () => process.exit(143));
-
 const output = terminal(printLine, process.stderr, process.env['TERM']);
 
 try {
-  const bundle = join(folder, 'simulator.mjs');
-  const sites = await writeBundle(options.checkout, bundle);
-  const empty = options.places.find((place) => !sites.some((site) => isWithin(site, [place])));
-  if (empty !== undefined)
-    throw new Error(`${empty} has nothing to mutate; name a folder, file or FILE:LINE in core/`);
-  const { href } = pathToFileURL(bundle);
-  const runners = Array.from({ length: options.jobs }, () => new ThreadRunner(href));
-  await score(sites, runners, options, output);
-  for (const runner of runners) runner.stop();
+  await (options.isShell ? mutateShell() : mutateCore());
 } catch (error) {
   output.progress('');
   console.error((error as Error).message);
   process.exit(1);
+}
+
+async function mutateCore(): Promise<void> {
+  const bundle = join(tempDir(), 'simulator.mjs');
+  const sites = await writeBundle(options.checkout, bundle);
+  checkPlaces(sites);
+  const { href } = pathToFileURL(bundle);
+  const runners = Array.from({ length: options.jobs }, () => new ThreadRunner(href));
+  await scoreSwarm(sites, runners, options, output);
+  for (const runner of runners) runner.stop();
+}
+
+async function mutateShell(): Promise<void> {
+  const folders = Array.from({ length: options.jobs }, () => tempDir());
+  const copy = buildCopy(options.checkout, folders[0]!, options.places);
+  checkPlaces(copy.sites);
+  for (const folder of folders.slice(1)) cpSync(folders[0]!, folder, { recursive: true });
+  await scoreTests(copy, folders.map(testRunner), options, output);
+}
+
+function checkPlaces(sites: readonly Site[]): void {
+  const empty = options.places.find((place) => !sites.some((site) => isWithin(site, [place])));
+  if (empty === undefined) return;
+  const fix = 'name a folder, file or FILE:LINE in core/, io/ or server/';
+  throw new Error(`${empty} has nothing to mutate; ${fix}`);
 }

@@ -6,27 +6,31 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ROOT } from '../../sim/cli/revision.ts';
 import { integerOption } from '../rig/command-line.ts';
+import { SHELL } from './shell/copy.ts';
 
 export const USAGE: string = `Usage: npm run mutate -- [PLACE...] [OPTIONS]
 
-Plants mechanical mutants in core/, and reports how many the default swarm
-catches. A PLACE is a folder, a file or FILE:LINE, such as core/lease. A line
-can have several sites.
+Plants mechanical mutants, and reports how many are caught: in core/ by the
+default swarm, and in io/ and server/ by their quick tests. A PLACE is a folder,
+a file or FILE:LINE, such as io/store (default: core). A line can have several
+sites.
 
   --seed N        picks the sample of mutants (default: 1)
   --mutants N     the size of the sample (default: 100)
   --seeds N       the size of the swarm (default: 40)
   --from N        the swarm's first seed (default: 1)
-  --jobs N        threads (default: all cores)
+  --jobs N        runs at the same time (default: one for each core)
   --checkout DIR  score this checkout, after npm ci
-  --unreached     first list every site that no seed reaches; add --mutants 0
-                  to stop there
-  --verbose       also list the caught mutants, each with its seed and failure
+  --unreached     also list every site that nothing reaches; add --mutants 0
+                  for only that
+  --verbose       also list the caught mutants, each with its failure
 
 Survivors do not change the exit code.`;
 
 export interface Options {
   readonly places: readonly string[];
+  /** Whether the places are in the shell, and not in the core. */
+  readonly isShell: boolean;
   readonly seed: number;
   readonly mutants: number;
   readonly seeds: number;
@@ -60,8 +64,15 @@ export function readOptions(args: readonly string[]): Options {
   const checkout = values.checkout ?? ROOT;
   if (!existsSync(join(checkout, 'sim/run.ts')) || !existsSync(join(checkout, 'node_modules')))
     throw new Error(`${checkout} is not a checkout of Akamu in which npm ci has run`);
+  const places = positionals.map((place) => place.replace(/^\.\//, ''));
+  const isShell = places.some((place) => SHELL.test(place));
+  if (isShell && places.some((place) => /^core\b/.test(place)))
+    throw new Error('the swarm scores core/, and tests score the shell; run them separately');
+  if (isShell && (values.seeds ?? values.from) !== undefined)
+    throw new Error('--seeds and --from apply only to core/; --seed picks the sample');
   return {
-    places: positionals.map((place) => place.replace(/^\.\//, '')),
+    places,
+    isShell,
     seed: integerOption('seed', values.seed ?? '1', 0, MAX_SEED),
     mutants: integerOption('mutants', values.mutants ?? '100', 0, 10_000),
     seeds: integerOption('seeds', values.seeds ?? '40', 1, 10_000),

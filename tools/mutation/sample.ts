@@ -5,7 +5,10 @@ import { createHash } from 'node:crypto';
 import type { Site } from './instrument.ts';
 
 /** Whether a site is in one of these places: folders, files or `file:line`. None means anywhere. */
-export function isWithin({ file, line }: Site, places: readonly string[]): boolean {
+export function isWithin(
+  { file, line }: Pick<Site, 'file' | 'line'>,
+  places: readonly string[],
+): boolean {
   const matches = (place: string): boolean =>
     place === file || place === `${file}:${line}` || file.startsWith(place.replace(/\/?$/, '/'));
   return places.length === 0 || places.some(matches);

@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Catches, search } from './search.ts';
-import type { Runner } from './trial.ts';
+import { type Catches, type Check, search } from './search.ts';
 
 /** Harmless; fails the run; ends it early without a failure; fails only after another such mutant. */
 type Kind = 'harmless' | 'fatal' | 'hiding' | 'paired';
@@ -10,16 +9,13 @@ type Kind = 'harmless' | 'fatal' | 'hiding' | 'paired';
 /** Reaches the sites in order. */
 async function catchesOf(kinds: readonly Kind[]): Promise<{ caught: number[]; runs: number }> {
   let runs = 0;
-  const runner: Runner = {
-    async run({ mutants }) {
+  const check: Check = {
+    name: 'seed 1',
+    reached: new Set(kinds.keys()),
+    async run(mutants) {
       runs++;
       const reached = new Set<number>();
-      const end = (failure?: string) => ({
-        failure,
-        events: 1,
-        reached,
-        atLoad: new Set<number>(),
-      });
+      const end = (failure?: string) => ({ failure, reached });
       let pairs = 0;
       for (const [site, kind] of kinds.entries()) {
         reached.add(site);
@@ -30,10 +26,9 @@ async function catchesOf(kinds: readonly Kind[]): Promise<{ caught: number[]; ru
       return end();
     },
   };
-  const baseline = { ...(await runner.run({ seed: 1, mutants: [], maxEvents: 1 })), seed: 1 };
   const catches: Catches = new Map();
-  await search(runner, baseline, [...kinds.keys(), kinds.length], catches);
-  return { caught: [...catches.keys()].sort((a, b) => a - b), runs: runs - 1 };
+  await search(check, [...kinds.keys(), kinds.length], catches);
+  return { caught: [...catches.keys()].sort((a, b) => a - b), runs };
 }
 
 test('exactly the mutants that fail a run on their own are caught', async () => {

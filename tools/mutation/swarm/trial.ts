@@ -1,6 +1,7 @@
 // One run of a seed with some mutants enabled, and the thread that performs it.
 
-import { SupervisedThread } from '../../sim/cli/jobs/supervised-thread.ts';
+import { SupervisedThread } from '../../../sim/cli/jobs/supervised-thread.ts';
+import type { Result } from '../search.ts';
 
 export interface Trial {
   readonly seed: number;
@@ -9,20 +10,13 @@ export interface Trial {
   readonly maxEvents: number;
 }
 
-export interface Outcome {
-  /** Why the run failed, if it did. */
-  readonly failure: string | undefined;
+export interface Outcome extends Result {
   readonly events: number;
-  readonly reached: ReadonlySet<number>;
   /** The sites that were reached while the code was loaded, before any mutant could be enabled. */
   readonly atLoad: ReadonlySet<number>;
 }
 
-export interface Runner {
-  run(trial: Trial): Promise<Outcome>;
-}
-
-export class ThreadRunner implements Runner {
+export class ThreadRunner {
   readonly #bundleUrl: string;
   readonly #thread = new SupervisedThread({
     module: new URL('./thread.js', import.meta.url),

@@ -1,7 +1,7 @@
 // A worker thread that runs seeds of the default swarm with some mutants enabled.
 
 import { parentPort, workerData } from 'node:worker_threads';
-import { causeOf } from '../../sim/cli/hunt/work.ts';
+import { causeOf } from '../../../sim/cli/hunt/work.ts';
 import type { Bundle } from './bundle.ts';
 import type { Outcome, Trial } from './trial.ts';
 

@@ -1,6 +1,8 @@
 // The run-time switches of the mutants. The instrumented core calls these functions, each with the
 // number of its site.
 
+import { switchedComparisons } from '../comparisons.ts';
+
 export const MAX_SITES = 65_536;
 /** A mutant that fires this often within one event has made a loop endless. */
 const MAX_HITS_PER_EVENT = 1_000_000;
@@ -32,12 +34,4 @@ export function isOn(site: number): boolean {
   return true;
 }
 
-/** `<` or `<=`. A shifted bound matters only to equal operands, so only those reach its site. */
-export function isBelow(left: number, right: number, isInclusive: boolean, site: number): boolean {
-  return left < right || (left <= right && isOn(site) !== isInclusive);
-}
-
-/** `>` or `>=`. */
-export function isAbove(left: number, right: number, isInclusive: boolean, site: number): boolean {
-  return isBelow(right, left, isInclusive, site);
-}
+export const { isBelow, isAbove } = switchedComparisons(isOn);

@@ -4,14 +4,14 @@ import { readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { isTestCode } from '../build/test-code.js';
-import { instrument, type Site, SWITCHES } from './instrument.ts';
+import { isTestCode } from '../../build/test-code.js';
+import { instrument, type Site, SWITCHES } from '../instrument.ts';
 import { MAX_SITES } from './switches.ts';
 
 /** What the copy exports. */
-export type Bundle = Pick<typeof import('../../sim/run.ts'), 'run'> &
-  Pick<typeof import('../../sim/cli/setup.ts'), 'setupOf'> &
-  Pick<typeof import('../../sim/workloads.ts'), 'defaultPlan'> &
+export type Bundle = Pick<typeof import('../../../sim/run.ts'), 'run'> &
+  Pick<typeof import('../../../sim/cli/setup.ts'), 'setupOf'> &
+  Pick<typeof import('../../../sim/workloads.ts'), 'defaultPlan'> &
   typeof import('./switches.ts');
 
 const SWITCHES_PATH = JSON.stringify(fileURLToPath(new URL('./switches.js', import.meta.url)));

@@ -1,14 +1,20 @@
 // Scores the default swarm: runs its seeds without mutants to learn what each reaches, and then
 // replays them with a sample of mutants.
 
-import type { Output } from '../../sim/cli/command/terminal.ts';
-import { countText, numberText, row } from '../../sim/report/layout.ts';
-import type { Site } from './instrument.ts';
-import type { Options } from './options.ts';
-import { listLines, type Mutant, percent, siteLine, tableLines } from './report.ts';
-import { isWithin, sample } from './sample.ts';
-import { type Baseline, type Catches, search } from './search.ts';
-import type { Runner } from './trial.ts';
+import type { Output } from '../../../sim/cli/command/terminal.ts';
+import { countText, row } from '../../../sim/report/layout.ts';
+import type { Site } from '../instrument.ts';
+import type { Options } from '../options.ts';
+import { reachLines, sampleLines, scoreLines } from '../report.ts';
+import { isWithin, sample } from '../sample.ts';
+import { type Catches, type Check, search } from '../search.ts';
+import { share } from '../share.ts';
+import type { Outcome, ThreadRunner } from './trial.ts';
+
+/** A seed's run without mutants. */
+interface Baseline extends Outcome {
+  readonly seed: number;
+}
 
 /** Consecutive seeds, and the CPU time that they took without mutants. */
 interface Batch {
@@ -18,10 +24,16 @@ interface Batch {
 
 /** The score so far is printed after this many seeds, which include every focus. */
 const BATCH_SEEDS = 20;
+/** A run that is this much longer than its baseline counts as endless. */
+const MAX_GROWTH = 4;
+/** Leaves a short run the events to reach its liveness deadline. */
+const SPARE_EVENTS = 50_000;
+/** A group is split much sooner, or each of its parts would wait for that deadline. */
+const MAX_GROUP_GROWTH = 2;
 
-export async function score(
+export async function scoreSwarm(
   sites: readonly Site[],
-  runners: readonly Runner[],
+  runners: readonly ThreadRunner[],
   options: Options,
   output: Output,
 ): Promise<void> {
@@ -34,35 +46,16 @@ export async function score(
     return !isStatic && isWithin(sites[site]!, options.places);
   });
   if (eligible.length === 0) throw new Error('that code runs only while its module is loaded');
-  const unreached = eligible.filter((site) => !isReached(site)).map((site) => sites[site]!);
-  const share = percent(unreached.length, eligible.length);
-  const total = numberText(eligible.length);
-  printAll(output, row('Sites', `${total}; ${unreached.length} never reached (${share})`));
-  if (options.listsUnreached) printAll(output, [...unreached.map(siteLine), '']);
-
+  reachLines(sites, eligible, isReached, options).forEach(output.print);
   const chosen = sample(sites, eligible, options.seed, options.mutants);
+  sampleLines(chosen, options).forEach(output.print);
   if (chosen.length === 0) return;
-  printAll(
-    output,
-    row('Sample', `${countText(chosen.length, 'mutant')}, picked by --seed ${options.seed}`),
-  );
   const catches = await findCatches(runners, batches, chosen, output);
-  const mutants = chosen.map((site): Mutant => {
-    const fate = catches.has(site) ? 'caught' : isReached(site) ? 'passed' : 'unreached';
-    return { ...sites[site]!, fate };
-  });
-  const withFate = (fate: Mutant['fate']) => mutants.filter((mutant) => mutant.fate === fate);
-  printAll(output, [
-    ...(options.isVerbose ? catchLines(sites, catches) : []),
-    ...listLines('Reached, but passed', withFate('passed')),
-    ...listLines('Never reached', withFate('unreached')),
-    '',
-    ...tableLines(mutants),
-  ]);
+  scoreLines(sites, chosen, catches, isReached, options).forEach(output.print);
 }
 
 async function runBaselines(
-  runners: readonly Runner[],
+  runners: readonly ThreadRunner[],
   { from, seeds }: Options,
   output: Output,
 ): Promise<readonly Batch[]> {
@@ -86,7 +79,7 @@ async function runBaselines(
 }
 
 async function findCatches(
-  runners: readonly Runner[],
+  runners: readonly ThreadRunner[],
   batches: readonly Batch[],
   mutants: readonly number[],
   output: Output,
@@ -106,42 +99,30 @@ async function findCatches(
       if (baseline === undefined || tried.has(site)) return;
       showProgress();
       tried.add(site);
-      await search(runner, baseline, [site], catches);
+      await search(seedCheck(runner, baseline), [site], catches);
     });
     await share(runners, shortestFirst, async (runner, baseline) => {
       showProgress();
-      await search(runner, baseline, mutants, catches);
+      await search(seedCheck(runner, baseline), mutants, catches);
       seeds++;
     });
     cpuSecs += batch.cpuSecs;
     const cost = `${Math.round(cpuSecs)} CPU-seconds without mutants`;
-    printAll(output, row('Caught', `${catches.size} after ${countText(seeds, 'seed')} (${cost})`));
+    row('Caught', `${catches.size} after ${countText(seeds, 'seed')} (${cost})`).forEach(
+      output.print,
+    );
   }
   return catches;
 }
 
-function printAll(output: Output, lines: readonly string[]): void {
-  for (const line of lines) output.print(line);
-}
-
-function catchLines(sites: readonly Site[], catches: Catches): readonly string[] {
-  const lines = [...catches]
-    .sort(([a], [b]) => a - b)
-    .flatMap(([site, { seed, failure }]) => {
-      return [siteLine(sites[site]!), ...row('', `seed ${seed}: ${failure}`)];
-    });
-  return lines.length === 0 ? [] : ['', 'Caught:', ...lines];
-}
-
-/** Gives each task, in order, to the next free runner. */
-async function share<T>(
-  runners: readonly Runner[],
-  tasks: readonly T[],
-  perform: (runner: Runner, task: T) => Promise<void>,
-): Promise<void> {
-  const waiting = tasks.values();
-  const work = async (runner: Runner): Promise<void> => {
-    for (const task of waiting) await perform(runner, task);
+function seedCheck(runner: ThreadRunner, { seed, events, reached }: Baseline): Check {
+  return {
+    name: `seed ${seed}`,
+    reached,
+    run: (mutants) => {
+      const isAlone = mutants.length === 1;
+      const maxEvents = isAlone ? MAX_GROWTH * events + SPARE_EVENTS : MAX_GROUP_GROWTH * events;
+      return runner.run({ seed, mutants, maxEvents });
+    },
   };
-  await Promise.all(runners.map(work));
 }
