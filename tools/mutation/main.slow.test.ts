@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -19,10 +20,22 @@ test('it scores a sample, and lists each survivor with its line', () => {
   assert.is(stdout.match(/^core\/crdt\/\S+\.ts:\d+ (?:negate|drop|shift) /gm)!.length, 12 - caught);
 });
 
+test('a test of the shell catches a mutant in a process that it has started', () => {
+  const file = 'io/store/sql/sqlite-reader-process.ts';
+  const lines = readFileSync(file, 'utf8').split('\n');
+  const line = lines.findIndex((text) => text.includes('database ??= open(file)')) + 1;
+  const { status, stdout, stderr } = mutate(`${file}:${line}`, '--verbose');
+  assert.is(status, 0, stderr);
+  assert.match(stdout, /^ +io\/store\/sql\/\S+\.test\.ts: /m);
+  assert.match(stdout, /^io\/store +1 +1 +0 +0 +100%$/m);
+});
+
 test('a place without code is an error', () => {
-  const { status, stderr } = mutate('core/crdts');
-  assert.is(status, 1);
-  assert.match(stderr, 'core/crdts has nothing to mutate');
+  for (const place of ['core/crdts', 'io/stores']) {
+    const { status, stderr } = mutate(place);
+    assert.is(status, 1);
+    assert.match(stderr, `${place} has nothing to mutate`);
+  }
 });
 
 test.run();

@@ -59,7 +59,8 @@ async function failureOf(
   cleanUp();
   if (code === 0) return undefined;
   if (code === null) return 'the tests did not end';
-  return / FAIL +(.*)/.exec(stripVTControlCharacters(output))?.[1] ?? `exit code ${code}`;
+  const text = stripVTControlCharacters(output).trimEnd();
+  return / FAIL +(.*)/.exec(text)?.[1] ?? text.split('\n').at(-1);
 }
 
 function killGroup(id: number): void {

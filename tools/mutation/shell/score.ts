@@ -47,7 +47,9 @@ export async function scoreTests(
       for (const site of untried) await search(check, [site], catches);
       await search(check, others, catches);
     } else {
-      row('Left out', `${file} fails without mutants: ${baseline.failure}`).forEach(output.print);
+      row('Left out', `${file} does not pass without mutants: ${baseline.failure}`).forEach(
+        output.print,
+      );
     }
     filesDone++;
   });
@@ -60,7 +62,7 @@ export async function scoreTests(
 }
 
 /** Tests use real time, so a failure that would catch a mutant has to repeat. */
-export function testCheck(run: TestRunner, file: string, baseline: TestRun): Check {
+function testCheck(run: TestRunner, file: string, baseline: TestRun): Check {
   const timeoutMs = MAX_GROWTH * baseline.ms + SPARE_MS;
   return {
     name: file,
@@ -75,7 +77,7 @@ export function testCheck(run: TestRunner, file: string, baseline: TestRun): Che
 }
 
 /** A mutant's own test comes first, then the tests in its folder. Among equals, the fastest leads. */
-export function nearestFirst(files: readonly string[], mutants: readonly Site[]): string[] {
+function nearestFirst(files: readonly string[], mutants: readonly Site[]): string[] {
   const folderOf = (file: string): string => file.replace(/[^/]+$/, '');
   const own = new Set(mutants.map(({ file }) => file.replace(/ts$/, 'test.ts')));
   const folders = new Set(mutants.map(({ file }) => folderOf(file)));
