@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CaFile } from '../../../core/features/ca/files.ts';
 import { type CaRecords, NO_CA_RECORDS, newRecords } from '../../../core/features/ca/records.ts';
-import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import { activeIssuer, withSuccessors } from '../../../core/features/ca/rollover.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { Failure, Fallible } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
@@ -60,8 +60,8 @@ export class CaWatch implements Fallible {
   #source: CaSource;
   #waitsFor = new Map<string, readonly string[]>();
   #namesByUrl = new Map<string, string | undefined>();
-  /** The issuing keys that the policy has; undefined until it has the latest change. */
-  #issuing: string | undefined;
+  /** The `datedChoices` that the policy has; undefined until it has the latest change. */
+  #choices: string | undefined;
   /** A reload depends only on the source, so it is not tried again until that changes. */
   #reloadFailures: readonly Failure[] = [];
   #readError: string | undefined;
@@ -72,7 +72,7 @@ export class CaWatch implements Fallible {
   constructor(watched: Watched, source: CaSource) {
     this.#watched = watched;
     this.#source = source;
-    this.#issuing = this.#issuingIds();
+    this.#choices = this.#datedChoices();
   }
 
   /** What the CAs were last built from. */
@@ -158,13 +158,13 @@ export class CaWatch implements Fallible {
     const isNew = this.#hasPassedCrlDate() || hasNewKey || !isSame(source, this.#source);
     this.#source = source;
     if (isNew) this.#reloadFailures = rebuildAuthorities(config(), authorities, source, log);
-    const issuing = this.#issuingIds();
-    if (isNew || issuing !== this.#issuing) {
-      this.#issuing = undefined;
+    const choices = this.#datedChoices();
+    if (isNew || choices !== this.#choices) {
+      this.#choices = undefined;
       measureCas(this.#watched);
       await changed();
     }
-    this.#issuing = issuing;
+    this.#choices = choices;
     if (node !== 'stopped') await this.#report(node);
     return isNew;
   }
@@ -221,10 +221,14 @@ export class CaWatch implements Fallible {
     return [...this.#watched.authorities.values()];
   }
 
-  #issuingIds(): string {
-    return this.#cas()
-      .map((ca) => activeIssuer(ca, Date.now()).id)
-      .join(' ');
+  /** The parts of the policy that change with time: the issuing keys, and the alternate chains. */
+  #datedChoices(): string {
+    const nowMs = Date.now();
+    const issuing = this.#cas().map((ca) => activeIssuer(ca, nowMs).id);
+    const hasAlternate = this.#cas()
+      .flatMap(withSuccessors)
+      .map(({ alternate }) => alternate !== undefined && nowMs < alternate.expiresMs);
+    return [...issuing, ...hasAlternate].join(' ');
   }
 }
 
