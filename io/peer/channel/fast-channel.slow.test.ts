@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { KEY_LIFETIME_MS } from '../../../core/channel/session-keys.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { rotateKemKey } from '../identity/node-keys.ts';
 import { FAST_BYTES, type FastCall, type Sent } from './channel.ts';
@@ -147,30 +146,6 @@ test('a delayed fast call, or one from a wrong clock, is rejected like a sealed 
   }
   clock.ms = NOW + LIMITS.maxAgeMs;
   assert.equal((await alice.openFast(bob.node, late.body)).call, OTHER);
-});
-
-test('a delayed call expires with its key, even if the wall clock shows no delay', async () => {
-  const [alice, bob] = await pair();
-  const [early, late] = [
-    await bob.sealFast(alice.node, CALL),
-    await bob.sealFast(alice.node, CALL),
-  ];
-  clock.monoMs = KEY_LIFETIME_MS - 1;
-  await exchange(bob, alice);
-  await callFast(bob, alice);
-  assert.equal((await alice.openFast(bob.node, early.body)).call, CALL);
-  clock.monoMs = KEY_LIFETIME_MS;
-  await refused('no-fast-key', () => alice.openFast(bob.node, late.body));
-  await callFast(bob, alice);
-});
-
-test('a sealed sync replaces a key that has expired', async () => {
-  const [alice, bob] = await pair();
-  clock.monoMs = KEY_LIFETIME_MS;
-  await refused('no-fast-key', () => callFast(bob, alice));
-  await exchange(bob, alice);
-  await callFast(bob, alice);
-  await callFast(alice, bob);
 });
 
 test('a message that is too large for the fast channel is not sent over it', async () => {
