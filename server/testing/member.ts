@@ -253,7 +253,9 @@ function loadedConfig(options: Options): LoadedConfig {
   return { ok: true, config, ignored: [], file: undefined, text };
 }
 
-function standInValidator(validate: Validator['validate'] = async () => ({ ok: true })): Validator {
+export function standInValidator(
+  validate: Validator['validate'] = async () => ({ ok: true }),
+): Validator {
   return {
     validate,
     permit: async () => ({ ok: true }),

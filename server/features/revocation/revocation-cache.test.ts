@@ -108,6 +108,18 @@ test('a caller waits for the new database if it reopens during the scan', async 
   assert.equal(issuersIn(cache), ['default', '', '']);
 });
 
+test('a revoked certificate is known until it expires, also after a new scan', async () => {
+  let nowMs = NOW;
+  const database = databaseWith(revoked(1, 99));
+  const [running, started] = [1, 2].map(() => new RevocationCache(database, () => nowMs));
+  await running!.load();
+  nowMs += 99 * HOUR - 1;
+  for (const cache of [running!, started!]) {
+    await cache.load();
+    assert.is(issuersIn(cache)[0], 'default');
+  }
+});
+
 test('expired certificates are dropped, and return if the clock was wrong', async () => {
   let nowMs = NOW;
   const database = databaseWith(revoked(1), revoked(2, 99), revokedSerial(3));

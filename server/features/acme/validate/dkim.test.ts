@@ -93,6 +93,13 @@ test('RFC 6376 §6.1: a modified message fails verification', async () => {
   }
 });
 
+test('RFC 6376 §3.5: a signature expires at the time in x=', async () => {
+  const text = BY_ED25519.replace('t=1528637909;', '$& x=1528637910;') + MAIL;
+  // The added tag breaks the signature, which is checked later.
+  assert.not.match((await verify(text, KEYS, DOMAIN, SIGNED_MS + 999))!, /has expired/);
+  assert.match((await verify(text, KEYS, DOMAIN, SIGNED_MS + 1000))!, /has expired/);
+});
+
 test('a signature from another domain, or with incomplete coverage, does not count', async () => {
   assert.match((await verify(MAIL))!, /has no DKIM signature from football/);
   assert.match(
@@ -100,7 +107,6 @@ test('a signature from another domain, or with incomplete coverage, does not cou
     /no DKIM signature from example\.com/,
   );
   const cases: [string, string, RegExp][] = [
-    ['t=1528637909;', 't=1528637909; x=1528637909;', /has expired/],
     ['t=1528637909;', 't=1528637909; l=3;', /covers only part of the body/],
     ['t=1528637909;', 't=1528637909; d=x;', /has no DKIM signature/],
     [' subject :', ' sender :', /does not cover the subject header/],

@@ -14,6 +14,7 @@ import type { Check } from '../../../health/check.ts';
 import type { ServerNode } from '../../../serve/node.ts';
 import { Server } from '../../../serve/server.ts';
 import { loadConfig } from '../../../testing/config.ts';
+import type { Validator } from '../../acme/validate/validator.ts';
 
 const sampleProcess = processSampler();
 const running = new Map<FileNode, Server>();
@@ -25,6 +26,8 @@ export class FileNode {
   readonly lines: string[] = [];
   /** In place of the features' own. */
   checks: readonly Check[] | undefined;
+  /** In place of validation over the network. */
+  validator: Validator | undefined;
 
   /** `gossip` continues that section, which is the last. */
   static async create(gossip = '', databaseUrl?: string): Promise<FileNode> {
@@ -94,6 +97,7 @@ ${gossip}\n`;
       readConfig: () => loadConfig(this.file),
       log: textLog(write),
       sampleProcess,
+      ...(this.validator && { validator: this.validator }),
       ...(this.checks && { checks: this.checks }),
     });
     running.set(this, server);
