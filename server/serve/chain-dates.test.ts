@@ -1,6 +1,5 @@
 // Both sides of the end date of each certificate that a node serves: its CAs' and its own.
 
-import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { CA_PATHS } from '../../core/features/ca/paths.ts';
 import { PROPAGATION_MS } from '../../core/features/ca/rollover.ts';
@@ -29,6 +28,7 @@ const test = fixSuite();
 const END_MS = START_MS + 10 * DAY_MS;
 const ROOT = certify('root', 'root');
 const ISSUING = certify('issuing', 'root');
+const ROOT_KEY = ['--root-key', 'data/ca/root-key.pem'];
 
 /** Returns a function that names the channels that now serve a certificate. */
 async function channelsOf(node: FileNode): Promise<(certificate: Certificate) => string> {
@@ -120,14 +120,16 @@ for (const expiring of ['issuing', 'middle', 'root']) {
     assert.is(certificatesIn(await send(node, 'cacerts', UNVERIFIED)).length, 3);
     await advance(node, END_MS);
     assert.match(await newOrder(), /expired/);
+    const reply = await send(node, 'cacerts', UNVERIFIED);
+    const left = reply.status === 404 ? '' : certificatesIn(reply).join('');
+    assert.is(left, expiring === 'root' ? '' : pemOf(chain[2]!), 'cacerts must drop a dead chain');
     const restart = await node.restart().then(() => 'started', String);
     assert.match(restart, expiring === 'issuing' ? 'the certificate expired' : 'started');
   });
 }
 
 async function replaceKey(node: FileNode): Promise<Certificate> {
-  const rootKey = join(node.data, 'ca/root-key.pem');
-  await akamu(node, 'ca', 'renew', '--new-key', '--root-key', rootKey, '--yes');
+  await akamu(node, 'ca', 'renew', '--new-key', ...ROOT_KEY, '--yes');
   await node.server.caWatch.refresh();
   return node.server.defaultCa.successors[0]!.issuer.certificate;
 }
@@ -148,6 +150,31 @@ test('an earlier intermediate and its CRL stay in the bundles until it expires',
     'chain cert cert/alternate cert/full cacerts tls/acme tls/est tls/admin',
   );
   assert.is(await crlCount(), before - 1);
+});
+
+test('after a move to a new root, the chain to the old one is offered until that expires', async () => {
+  const old = certify('root', 'root', END_MS);
+  const node = await startWith(pemOf(certify('issuing', 'root', END_MS), old));
+  await akamu(node, 'ca', 'new-root', ...ROOT_KEY, '--new-root-key', 'next-key.pem', '--yes');
+  await advance(node, START_MS + PROPAGATION_MS);
+  await akamu(node, 'ca', 'switch-root', '--yes');
+  await advance(node, END_MS - 1);
+  const { chain } = await order(node);
+  const cross = certificatesInPem(await chain('/alternate')).at(-1)!;
+  assert.ok(isSignedBy(cross, old) && cross.notAfterMs === END_MS);
+  assert.is((await channelsOf(node))(cross), 'cert/alternate cacerts tls/est');
+  await advance(node, END_MS);
+  assert.is((await channelsOf(node))(cross), '');
+});
+
+test('a renewal replaces the certificates that would expire first', async () => {
+  const old = [certify('issuing', 'root', END_MS), certify('root', 'root', END_MS)];
+  const node = await startWith(pemOf(...old));
+  await akamu(node, 'ca', 'renew', '--renew-root', ...ROOT_KEY, '--yes');
+  for (const atMs of [END_MS - 1, END_MS]) {
+    await advance(node, atMs);
+    assert.equal(old.map(await channelsOf(node)), ['', '']);
+  }
 });
 
 for (const [event, endMs, switchMs] of [
