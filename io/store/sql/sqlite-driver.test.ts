@@ -149,4 +149,12 @@ testEachDriver('a file that cannot be opened gets a remedy', ({ connect, directo
   assert.not.ok(existsSync(join(directory, 'missing')));
 });
 
+testEachDriver('a statement that has failed uses the values of its next call', ({ connect }) => {
+  const statement = connect('a.db').prepare('SELECT json(?)');
+  for (const read of [statement.get, statement.all]) {
+    assert.throws(() => read.call(statement, 'not JSON'), /malformed/);
+    assert.equal(read.call(statement, '1')?.flat(), ['1']);
+  }
+});
+
 test.run();
