@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { errorCode } from '../../core/lib/errors.ts';
 import { ignoreUnsyncableDirectory } from './sync.ts';
 
-const CHUNK_BYTES = 256 * 1024;
+export const CHUNK_BYTES = 256 * 1024;
 
 export interface FileStats {
   readonly size: number;

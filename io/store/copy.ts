@@ -26,7 +26,7 @@ export async function backupFingerprint(source: Source): Promise<string> {
 }
 
 /** Small enough that a page of the largest records fits in memory. */
-const PAGE_RECORDS = 500;
+export const PAGE_RECORDS = 500;
 
 /** Returns the number of records copied. */
 export async function copyAll(

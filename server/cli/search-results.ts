@@ -12,7 +12,7 @@ import { columns, definitions, WIDTH } from './layout.ts';
 import { findServer, show } from './server-command.ts';
 
 /** The server's maximum page size. */
-const PAGE = 200;
+export const PAGE = 200;
 const LIMIT = 50;
 const MAX_LIMIT = 10_000;
 

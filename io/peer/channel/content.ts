@@ -28,7 +28,7 @@ const BESIDE = 2;
 const HEAD_BYTES = 5;
 const TEXT_AT = HEAD_BYTES + 4;
 /** Below this size, compression does not save a packet. */
-const COMPACT = { fromBytes: 1_024, quality: 2 };
+export const COMPACT = { fromBytes: 1_024, quality: 2 };
 /** For messages that a client may be waiting for. */
 export const QUICK = { fromBytes: 4_096, quality: 1 };
 /** Allows for a delta that contains a record that contains a field, which has its own limit. */

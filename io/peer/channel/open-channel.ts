@@ -73,7 +73,7 @@ import { hasProof, type Opened } from './secret-proof.ts';
  * Content up to this size is packed and unpacked inline, and larger content in the worker
  * thread. Even a busy node writes less than this between two syncs.
  */
-const INLINE_BYTES = 65_536;
+export const INLINE_BYTES = 65_536;
 const BOOT = /^[A-Za-z0-9_-]{22}$/;
 const BOOT_BYTES = 16;
 const MAX_SENT_HANDSHAKES = 256;

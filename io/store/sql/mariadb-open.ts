@@ -37,7 +37,7 @@ import {
 
 const KEEP_ALIVE_MS = 10_000;
 /** A statement can be several MiB, and so can a single record. */
-const MIN_PACKET_BYTES = 16_777_216;
+export const MIN_PACKET_BYTES = 16_777_216;
 const OLDEST_VERSION = [10, 5] as const;
 const NO_TLS = /ssl not enabled|does not support SSL/i;
 

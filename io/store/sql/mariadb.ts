@@ -21,9 +21,9 @@ import {
   type Session,
 } from './session.ts';
 
-const ROWS_PER_STATEMENT = 500;
+export const ROWS_PER_STATEMENT = 500;
 /** Beyond a thousand the server would turn the list into a table and join it. */
-const KEYS_PER_STATEMENT = 500;
+export const KEYS_PER_STATEMENT = 500;
 
 const ON_CONFLICT = `ON DUPLICATE KEY UPDATE
   origin = VALUES(origin), seq = VALUES(seq), owner = VALUES(owner), name = VALUES(name),

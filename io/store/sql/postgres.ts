@@ -22,7 +22,7 @@ import {
 } from './session.ts';
 import { INDEXED_CHARACTERS } from './tables.ts';
 
-const MAX_ROWS = 10_000;
+export const MAX_ROWS = 10_000;
 
 // Each part takes arrays, one for each column, as its parameters.
 const WRITE = `INSERT INTO records

@@ -60,7 +60,7 @@ export const CONNECT_MS = 10_000;
 /** The server closes a connection that is idle for this long, which releases its lock. */
 export const SILENCE_SECS = 120;
 /** Bytes of text that go into one statement; more are split, within the transaction. */
-const STATEMENT_BYTES = 4_194_304;
+export const STATEMENT_BYTES = 4_194_304;
 
 /** The connection broke. The request in flight may or may not have taken effect. */
 export class ConnectionLost extends StoreError {

@@ -30,7 +30,7 @@ const UPSERT_ALL = `${INSERT}, owner = excluded.owner, name = excluded.name,
 const AFTER = `SELECT ${RECORD_COLUMNS} FROM records
   WHERE origin = ? AND seq > ? ORDER BY seq, kind, id LIMIT ?`;
 
-const TERMS_AT_ONCE = 10;
+export const TERMS_AT_ONCE = 10;
 
 export class SqliteDatabase {
   readonly #opened: OpenDatabase;

@@ -26,7 +26,7 @@ const PAUSE_MS = 1_000;
 const RETRY_SINK_MS = 10_000;
 /** For each chain: events that wait for the core, and lines that wait for the sinks. */
 const MAX_WAITING = 5_000;
-const LINES_AT_ONCE = 200;
+export const LINES_AT_ONCE = 200;
 
 export interface AuditLogOptions {
   readonly sinks: readonly AuditSink[];

@@ -24,7 +24,7 @@ export type AsideReason = 'damaged' | 'foreign' | 'missing';
 
 /** What a file may grow by, beyond twice its entries, before it is compacted. */
 const SLACK_BYTES = 1024 * 1024;
-const LINES_AT_ONCE = 2000;
+export const LINES_AT_ONCE = 2000;
 
 export class JournalFile {
   readonly path: string;

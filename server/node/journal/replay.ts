@@ -29,7 +29,7 @@ interface Page {
   readonly done: number;
 }
 
-const PAGE_ENTRIES = 2000;
+export const PAGE_ENTRIES = 2000;
 
 /** What a replay would put back in force. */
 export async function previewReplay(

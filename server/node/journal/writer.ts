@@ -60,7 +60,7 @@ const VERIFY_MS = 4_000;
 const REPAIR_MS = 4_500;
 const RETRY_MS = 5_000;
 /** The scan pauses this often, so that requests go first. */
-const SCAN = { records: 1000, pauseMs: 20 };
+export const SCAN = { records: 1000, pauseMs: 20 };
 
 export class JournalWriter implements Recorder {
   readonly #options: WriterOptions;

@@ -33,7 +33,7 @@ import { MAX_REVOKED, PREVIEW, previewSelection, warnOfEnrolled } from './select
 
 type Failure = { readonly serial: string; readonly error: AdminFailure };
 
-const AT_ONCE = 8;
+export const AT_ONCE = 8;
 const MAX_HOLDERS = 5;
 
 /** Revokes the given certificate, or all matching ones after a preview and confirmation. */

@@ -32,7 +32,7 @@ import { previewSelection, warnOfEnrolled } from './selection.ts';
 type Unlisted = Api['POST /admin/recalls/{recall}']['response']['unlisted'];
 
 /** The most certificates that the server accepts per request. */
-const BATCH = 200;
+export const BATCH = 200;
 const MAX_CERTIFICATES = 1_000_000;
 /** The interval between progress messages. */
 const PROGRESS_MS = 5_000;

@@ -19,7 +19,7 @@ export const TOO_LARGE: string = `is too large to replicate (over ${MAX_PARENT_C
 /** Includes the CRL label, because that is how the journal recognizes the files to keep. */
 const PART_LABEL = `AKAMU ${CRL_LABEL} PART`;
 /** A part is the SHA-256 hash of the CRL, its index in one byte, and up to this many bytes. */
-const PART_BYTES = 10_000;
+export const PART_BYTES = 10_000;
 const HASH_BYTES = 32;
 /** The part of `cert_file` that is reserved for certificates. */
 const CHAIN_BYTES = 64 * 1024;
