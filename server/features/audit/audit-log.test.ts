@@ -14,11 +14,12 @@ import { done, type Result } from '../../../core/runtime/result.ts';
 import { Client } from '../../../core/testing/client.ts';
 import { Rig } from '../../../core/testing/rig.ts';
 import { SILENT_LOG } from '../../../io/testing/logs.ts';
+import { assertSameList, countsAround, numberedIds } from '../../../io/testing/parts.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { nodeEvent } from '../../node/events.ts';
-import { AuditLog } from './audit-log.ts';
+import { AuditLog, LINES_AT_ONCE } from './audit-log.ts';
 import type { AuditSink, PositionedLine, ReadPages } from './feed.ts';
 import { AuditFile } from './file-sink.ts';
 
@@ -111,6 +112,23 @@ test('lines are queued while the node does not accept them, and arrive in order'
     rows.map((row) => JSON.parse(row)).map(({ line, event }) => `${line} ${event.signal}`),
     ['1 one', '2 two', '3 three'],
   );
+});
+
+test('whichever batch of a backlog the node refuses, each line is stored once, in order', async () => {
+  for (const count of countsAround(LINES_AT_ONCE)) {
+    for (let refused = 0; refused * LINES_AT_ONCE < count; refused++) {
+      const core = new Core();
+      const audit = open(core);
+      let batch = 0;
+      audit.view = () => (batch++ === refused ? 'stopped' : core);
+      const signals = numberedIds(count);
+      for (const signal of signals) audit.report(stopping(signal));
+      await audit.settled();
+      await audit.close();
+      const stored = core.events().map((event) => 'signal' in event && event.signal);
+      assertSameList(stored, signals, `${count} lines, of which batch ${refused} was refused`);
+    }
+  }
 });
 
 test('a line truncated by a crash or a full disk does not corrupt later lines', async () => {

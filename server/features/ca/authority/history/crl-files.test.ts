@@ -1,0 +1,28 @@
+// A large CRL is stored in parts. It must come back whole, or not at all.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { countsAround } from '../../../../../io/testing/parts.ts';
+import type { ParentCrl } from '../chain/parent-crl.ts';
+import { crlFiles, crlsInFiles, MAX_PARENT_CRL_BYTES, PART_BYTES } from './crl-files.ts';
+
+test('a CRL of any size comes back from all of its files, in any order, and from no fewer', () => {
+  for (const bytes of [...countsAround(PART_BYTES), MAX_PARENT_CRL_BYTES]) {
+    for (const isFull of [true, false]) {
+      const der = Uint8Array.from({ length: bytes }, (_, at) => at % 251);
+      const crl = { der, isFull, isOwn: true } as unknown as ParentCrl;
+      const files = crlFiles(crl).map((pem, at) => ({ pem, atMs: -at }));
+      const found = crlsInFiles([...files, ...files]);
+      assert.equal(
+        found.map((each) => Buffer.compare(each.der, der)),
+        [0],
+        `${bytes} bytes`,
+      );
+      for (const missing of [0, files.length >> 1, files.length - 1]) {
+        assert.is(crlsInFiles(files.toSpliced(missing, 1)).length, 0, `without part ${missing}`);
+      }
+    }
+  }
+});
+
+test.run();

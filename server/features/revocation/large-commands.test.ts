@@ -1,0 +1,236 @@
+// Commands that send or fetch their items in batches. If the server refuses any batch, the command
+// must fail. Run again, it must finish the job.
+
+import { randomBytes } from 'node:crypto';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { IMPORT_PAGE } from '../../../core/features/revocation/import.ts';
+import { VOUCH_PAGE } from '../../../core/features/revocation/index-lines.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { refusal } from '../../../core/runtime/result.ts';
+import { toPem } from '../../../io/pki/pem.ts';
+import { signCertificate } from '../../../io/pki/x509/certificate.ts';
+import { buildCrl } from '../../../io/pki/x509/crl.ts';
+import { subjectAltName } from '../../../io/pki/x509/extensions.ts';
+import { generateCaKey } from '../../../io/pki/x509/keys.ts';
+import { encodeName } from '../../../io/pki/x509/name.ts';
+import {
+  assertSameList,
+  failEachStep,
+  INJECTED,
+  numberedIds,
+  type Step,
+} from '../../../io/testing/parts.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { PAGE } from '../../cli/search-results.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import { Member } from '../../testing/member.ts';
+import { AT_ONCE } from './cli/bulk-revoke.ts';
+import { BATCH } from './cli/recall.ts';
+import { knownIssuers } from './import/issuers.ts';
+import { importCrlEntries } from './import/store.ts';
+import { verifyCrl } from './import/verify.ts';
+import { akamuAt, currentCrl } from './testing/commands.ts';
+
+const test = suite('large commands');
+const directory = tempDir();
+const NOW_MS = Math.floor(Date.now() / 1000) * 1000;
+const { spki } = generateCaKey('ec:P-256', randomBytes).publicKey;
+let member: Member;
+
+test.before(async () => {
+  member = await Member.start({ directory, name: 'a' });
+});
+test.after(() => member.close());
+
+function fileWith(name: string, content: string | Uint8Array): string {
+  writeFileSync(join(directory, name), content);
+  return join(directory, name);
+}
+
+/** Runs the command with each request to `route` refused in turn, and then in full. */
+function withEachRefused(
+  route: RegExp,
+  args: readonly string[],
+  afterFailure?: () => unknown,
+): Promise<string> {
+  const run = (step: Step) => akamuAt(member, args, (request) => route.test(request) && step());
+  return failEachStep(`akamu ${args.join(' ')}`, run, afterFailure);
+}
+
+async function assertOnCrl(serials: readonly string[]): Promise<void> {
+  const prefix = serials[0]!.slice(0, 2);
+  const listed = (await currentCrl(member)).revoked.map(({ serial }) => serial);
+  assertSameList(listed.filter((each) => each.startsWith(prefix)).sort(), serials, 'the CRL');
+}
+
+function serialsIn(archive: string): readonly string[] {
+  const lines = readFileSync(archive, 'utf8').trim().split('\n');
+  return lines.map((line) => JSON.parse(line).serial).sort();
+}
+
+function certificate(serial: string, name: string): string {
+  const {
+    key,
+    certificate: { subject: issuer },
+  } = member.authority.issuer;
+  const extensions = [subjectAltName([{ type: 'dns', value: name }], 'critical')];
+  const period = { notBeforeMs: NOW_MS, notAfterMs: NOW_MS + DAY_MS };
+  const plan = {
+    serial: Buffer.from(serial, 'hex'),
+    issuer,
+    subject: encodeName({}),
+    spki,
+    extensions,
+    ...period,
+  };
+  return toPem('CERTIFICATE', signCertificate(plan, key));
+}
+
+async function listed(...filters: string[]): Promise<readonly string[]> {
+  const out = await withEachRefused(/^GET \/admin\/certs\?/, [
+    'cert',
+    'list',
+    ...filters,
+    '--limit',
+    '9999',
+    '--json',
+  ]);
+  return JSON.parse(out)
+    .items.map(({ serial }: { serial: string }) => serial)
+    .sort();
+}
+
+test('an import and an export of an archive', async () => {
+  const serials = numberedIds(IMPORT_PAGE + 1, '0a');
+  const line = {
+    pem: null,
+    issuerKey: knownIssuers(member.authorities)[0]!.key,
+    revokedMs: NOW_MS,
+    reason: 'superseded',
+  };
+  const file = fileWith(
+    'archive.jsonl',
+    serials.map((serial) => JSON.stringify({ serial, ...line })).join('\n'),
+  );
+  await withEachRefused(/^POST \/admin\/import\/certs$/, ['cert', 'import', file]);
+  await assertOnCrl(serials);
+  const folder = tempDir();
+  const copy = join(folder, 'archive.jsonl');
+  await withEachRefused(/^GET \/admin\/revoked-serials/, ['cert', 'export', copy], () => {
+    assert.equal(readdirSync(folder), [], 'a failed export must leave no file');
+  });
+  assertSameList(serialsIn(copy), serials, 'the archive');
+});
+
+test('an import of index.txt', async () => {
+  const serials = numberedIds(IMPORT_PAGE + 1, '0b');
+  const lines = serials.map(
+    (serial) => `R\t491231000000Z\t240101000000Z\t${serial}\tunknown\t/CN=a\n`,
+  );
+  const args = [
+    'cert',
+    'import',
+    fileWith('index.txt', lines.join('')),
+    '--trust-index',
+    'default',
+  ];
+  await withEachRefused(/^POST \/admin\/import\/index$/, args);
+  await assertOnCrl(serials);
+});
+
+test('vouching for lines of index.txt', async () => {
+  const lines = numberedIds(2 * VOUCH_PAGE + 1, '0c').map(
+    (serial) => `V\t491231000000Z\t\t${serial}\tunknown\t/CN=a\n`,
+  );
+  await akamuAt(member, ['cert', 'import', fileWith('index.txt', lines.join(''))]);
+  const args = ['cert', 'vouch', '--index-lines', '--json'];
+  const waiting = async () =>
+    JSON.parse(await akamuAt(member, [...args, '--dry-run'])).lines.length;
+  assert.is(await waiting(), lines.length);
+  await withEachRefused(/^POST \/admin\/import\/lines\/vouch$/, [...args, '--yes']);
+  assert.is(await waiting(), 0);
+});
+
+test('an import of a CRL, which counts as evidence only after its last entry', async () => {
+  const serials = numberedIds(IMPORT_PAGE + 1, '0d');
+  const revoked = serials.map((serial) => ({ serial, atMs: NOW_MS, reason: 4 }));
+  const period = { thisUpdateMs: NOW_MS, nextUpdateMs: NOW_MS + DAY_MS };
+  const der = buildCrl({ issuer: member.authority.issuer, number: 1, revoked, ...period });
+  const [crl, node] = [verifyCrl(member.authorities, der), member.engine.operator()];
+  assert.ok(!('outcome' in crl) && node !== 'stopped');
+  const kinds: string[] = [];
+  const store = async (step: Step) => {
+    const command = (async (input) => {
+      try {
+        step();
+      } catch {
+        return refusal('unavailable', INJECTED, 'retry');
+      }
+      kinds.push(input.kind);
+      return node.command(input);
+    }) as OperatorSide['command'];
+    // A request that takes too long stops early.
+    for (let next: number | null = 0; next !== null; ) {
+      const result = await importCrlEntries({ ...node, command }, crl, next, false);
+      if (!result?.ok) throw new Error(JSON.stringify(result));
+      next = result.value.next;
+    }
+  };
+  await failEachStep('storing a CRL', store, () => assert.not(kinds.includes('add-crl-evidence')));
+  assert.is(kinds.at(-1), 'add-crl-evidence');
+  await assertOnCrl(serials);
+});
+
+test('a list, an export and a recall of certificates', async () => {
+  const serials = numberedIds(Math.max(PAGE, BATCH) + 1, '0e');
+  const bundle = fileWith(
+    'bundle.pem',
+    serials.map((serial) => certificate(serial, 'a.test')).join(''),
+  );
+  await akamuAt(member, ['cert', 'import', bundle]);
+  assertSameList(await listed('--name', 'a.test'), serials, 'the list');
+  const file = join(tempDir(), 'archive.jsonl');
+  await withEachRefused(/^GET \/admin\/certs\?.*pem=true/, [
+    'cert',
+    'export',
+    file,
+    '--name',
+    'a.test',
+  ]);
+  assertSameList(serialsIn(file), serials, 'the archive');
+  await withEachRefused(/^POST \/admin\/recalls\/r$/, [
+    'recall',
+    'start',
+    '--name',
+    'a.test',
+    '--as',
+    'r',
+    '--yes',
+  ]);
+  assertSameList(await listed('--recall', 'r'), serials, 'the recall');
+});
+
+test('a revocation of more certificates than are sent at once', async () => {
+  const serials = numberedIds(2 * AT_ONCE + 1, '0f');
+  const bundle = fileWith(
+    'bundle.pem',
+    serials.map((serial) => certificate(serial, 'b.test')).join(''),
+  );
+  await akamuAt(member, ['cert', 'import', bundle]);
+  const args = ['cert', 'revoke', '--name', 'b.test', '--yes'];
+  let sent = 0;
+  const refuseSome = (request: string) => {
+    if (request === 'POST /admin/revoke' && sent++ % AT_ONCE === 0) throw new Error(INJECTED);
+  };
+  assert.match(
+    await akamuAt(member, args, refuseSome).catch(String),
+    `${serials.length - 3} certificates revoked, 3 failed`,
+  );
+  await akamuAt(member, args);
+  await assertOnCrl(serials);
+});
+
+test.run();

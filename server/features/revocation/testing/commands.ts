@@ -1,0 +1,38 @@
+// Runs commands against a member, and reads what the member publishes.
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseCrl, type RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { AdminFailure } from '../../../cli/admin-client.ts';
+import { runCommand } from '../../../cli/testing/command.ts';
+import type { Member } from '../../../testing/member.ts';
+
+const directory = tempDir();
+
+/** Returns stdout, or throws with stderr. A request fails if `beforeRequest` throws. */
+export async function akamuAt(
+  member: Member,
+  args: readonly string[],
+  beforeRequest: (request: string) => void = () => {},
+): Promise<string> {
+  const file = join(directory, `${member.port}.toml`);
+  writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+  const { code, out, err } = await runCommand([...args, '--config', file], {
+    hostProof: async (_, { method, target, body }) => {
+      try {
+        beforeRequest(`${method} ${target}`);
+      } catch (error) {
+        throw new AdminFailure(String(error), { answer: {}, status: 503 });
+      }
+      return member.asHost(method, target, body).Authorization;
+    },
+  });
+  if (code !== 0) throw new Error(`akamu ${args.join(' ')}: ${err}`);
+  return out;
+}
+
+export async function currentCrl({ acmeUrl }: Member): Promise<RevocationList> {
+  const response = await fetch(`${acmeUrl}/ca/crl`);
+  return parseCrl(new Uint8Array(await response.arrayBuffer()));
+}
