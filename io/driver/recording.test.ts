@@ -25,7 +25,8 @@ test('the contents of a line round-trip', () => {
     fc.uint8Array(),
   );
   const { value } = fc.letrec((tie) => ({
-    value: fc.oneof({ maxDepth: 4 }, leaf, tie('array'), tie('map'), tie('object')),
+    value: fc.oneof({ maxDepth: 4 }, leaf, tie('array'), tie('map'), tie('set'), tie('object')),
+    set: fc.array(fc.string(), { maxLength: 4 }).map((all) => new Set(all)),
     array: fc.array(fc.oneof(tie('value'), fc.constant(undefined)), { maxLength: 4 }),
     map: fc.array(fc.tuple(fc.string(), tie('value')), { maxLength: 4 }).map((all) => new Map(all)),
     object: fc.dictionary(
@@ -50,7 +51,8 @@ test('the contents of a line round-trip', () => {
 function normal(value: unknown): unknown {
   if (value === 0) return 0;
   if (Array.isArray(value)) return value.map(normal);
-  if (value instanceof Map) return [...value].map(normal);
+  if (value instanceof Map) return { map: [...value].map(normal) };
+  if (value instanceof Set) return { set: [...value] };
   if (value instanceof Uint8Array || typeof value !== 'object' || value === null) return value;
   return Object.entries(value).map(([name, member]) => [name, normal(member)]);
 }

@@ -31,9 +31,13 @@ export function configWith(...settings: readonly Written[]): Config {
 }
 
 /** The example file with every setting but `jwks_file` and `jwks_url`, which rule out `client_secret`. */
-export function fullConfig(): Config {
+export function fullText(): string {
   const text = exampleConfig(SCHEMA).replace(/^#(?! |jwks_)/gm, '');
-  return parseConfig(text.replace(/^("client-1" = ).*$/m, `$1"${'A'.repeat(43)}"`));
+  return text.replace(/^("client-1" = ).*$/m, `$1"${'A'.repeat(43)}"`);
+}
+
+export function fullConfig(): Config {
+  return parseConfig(fullText());
 }
 
 /** A copy of a configuration in which a setting has the value `marker`, valid or not. */
