@@ -3,6 +3,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toHex } from '../core/lib/bytes.ts';
@@ -17,7 +18,11 @@ import {
 } from '../io/peer/channel/fast-call.ts';
 import { ClusterSecret } from '../io/peer/identity/cluster-secret.ts';
 import { sequence } from '../io/pki/der.ts';
+import { fromPem, toPem } from '../io/pki/pem.ts';
 import { readExtensions } from '../io/pki/x509/extension-reader.ts';
+import { readCaKey } from '../io/pki/x509/keys.ts';
+import { makeCsr } from '../io/pki/x509/make-csr.ts';
+import { unwrapOrRefuse } from '../io/pki/x509/refusal.ts';
 import { useCheapPassphrases } from '../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../io/testing/temp-dir.ts';
 import { formatCursor, parseCursor } from './api/find.ts';
@@ -31,6 +36,10 @@ import {
   readSecretFile,
   writeSecretFile,
 } from './features/ca/authority/files/cluster-secret-file.ts';
+import { newKey, toPkcs12 } from './features/ca/authority/leaves/key-bundle.ts';
+import type { KeyFormat } from './features/ca/authority/leaves/key-formats.ts';
+import { openCa } from './features/ca/authority/testing/open-ca.ts';
+import { caContext, configure, issue } from './features/ca/authority/testing/openssl.ts';
 import { type KEY_USAGES, profilesIn, usagesOf } from './features/ca/settings/profiles.ts';
 import {
   type Invitation,
@@ -216,6 +225,35 @@ test("each usage in a profile's settings is the one that RFC 5280 has for its na
     keyUsages: Object.values(keyUsages),
     purposes: Object.values(arcs).map((arc) => `1.3.6.1.5.5.7.3.${arc}`),
   });
+});
+
+test('each PKCS#12 format opens with its key, and has the whole chain', async () => {
+  const ca = openCa(configure('pkcs12', 'ec:P-256'), caContext);
+  const key = await newKey('ec:P-256');
+  const csr = makeCsr({
+    key: unwrapOrRefuse(readCaKey(key.keyPem)),
+    names: [],
+    commonName: 'a.test',
+  });
+  const chainPem = toPem('CERTIFICATE', Buffer.from(issue(ca, csr), 'base64')) + ca.chainPem;
+  const rootPem = ca.rootPem!;
+  const ciphers: { readonly [format in Exclude<KeyFormat, 'pem'>]: string } = {
+    pkcs12: '60864801650304012a',
+    'pkcs12-legacy': '2a864886f70d010c0103',
+  };
+  for (const [format, oid] of Object.entries(ciphers) as [keyof typeof ciphers, string][]) {
+    const pfx = Buffer.from(
+      toPkcs12(key, { names: ['a.test'], chainPem, rootPem }, format, 'password', 2),
+    );
+    // It fails unless the key decrypts and matches a certificate.
+    createSecureContext({ pfx, passphrase: 'password' });
+    assert.match(toHex(pfx), oid, `${format} must have its cipher`);
+    const positions = fromPem(chainPem + rootPem).map(({ der }) => pfx.indexOf(der));
+    assert.ok(
+      positions.every((at, index) => at > (positions[index - 1] ?? 0)),
+      'the leaf must be first',
+    );
+  }
 });
 
 test.run();

@@ -34,7 +34,7 @@ export interface ForgettingPlan extends Pick<Forgetting, 'entries' | 'lost'> {
   readonly kept: readonly Withdrawal[];
 }
 
-const PAGE_SERIALS = 2000;
+export const PAGE_SERIALS = 2000;
 const REQUEST: RecordKey = { kind: 'journal.forget', id: 'request' };
 const isRequest = object({
   /** The journal's last stamp. */

@@ -16,6 +16,7 @@ import { buildCrl } from '../../../io/pki/x509/crl.ts';
 import { subjectAltName } from '../../../io/pki/x509/extensions.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../io/pki/x509/name.ts';
+import { withStub } from '../../../io/testing/builtin-stub.ts';
 import {
   assertSameList,
   failEachStep,
@@ -30,7 +31,7 @@ import { Member } from '../../testing/member.ts';
 import { AT_ONCE } from './cli/bulk-revoke.ts';
 import { BATCH } from './cli/recall.ts';
 import { knownIssuers } from './import/issuers.ts';
-import { importCrlEntries } from './import/store.ts';
+import { CRL_REQUEST_MS, importCrlEntries } from './import/store.ts';
 import { verifyCrl } from './import/verify.ts';
 import { akamuAt, currentCrl } from './testing/commands.ts';
 
@@ -162,6 +163,8 @@ test('an import of a CRL, which counts as evidence only after its last entry', a
   const [crl, node] = [verifyCrl(member.authorities, der), member.engine.operator()];
   assert.ok(!('outcome' in crl) && node !== 'stopped');
   const kinds: string[] = [];
+  const { now } = performance;
+  let skippedMs = 0;
   const store = async (step: Step) => {
     const command = (async (input) => {
       try {
@@ -170,18 +173,26 @@ test('an import of a CRL, which counts as evidence only after its last entry', a
         return refusal('unavailable', INJECTED, 'retry');
       }
       kinds.push(input.kind);
+      skippedMs += CRL_REQUEST_MS;
       return node.command(input);
     }) as OperatorSide['command'];
-    // A request that takes too long stops early.
     for (let next: number | null = 0; next !== null; ) {
       const result = await importCrlEntries({ ...node, command }, crl, next, false);
       if (!result?.ok) throw new Error(JSON.stringify(result));
       next = result.value.next;
     }
   };
-  await failEachStep('storing a CRL', store, () => assert.not(kinds.includes('add-crl-evidence')));
-  assert.is(kinds.at(-1), 'add-crl-evidence');
+  const assertIsStored = async () => {
+    kinds.length = 0;
+    await failEachStep('storing a CRL', store, () =>
+      assert.not(kinds.includes('add-crl-evidence')),
+    );
+    assert.equal(kinds.slice(-3), ['import', 'import', 'add-crl-evidence']);
+  };
+  // With this clock a request runs out of time after each page, and the next must continue it.
+  await withStub(performance, 'now', () => now.call(performance) + skippedMs, assertIsStored);
   await assertOnCrl(serials);
+  await assertIsStored();
 });
 
 test('a list, an export and a recall of certificates', async () => {

@@ -133,10 +133,17 @@ test.before(async () => {
   validSerial = await issue('valid');
   await copySqlite(path('origin.db'), path('before.db'));
   for (const [at, serial] of serials.entries()) {
-    const names = at < NAMES.length ? [NAMES[at]!] : ['superseded', 'keyCompromise'];
-    for (const name of names) await akamuAt(origin, ['revoke', serial, '--reason', name]);
+    const name = NAMES[at] ?? 'superseded';
+    const host = `${(NAMES[at] ?? 'raised').toLowerCase()}.test`;
+    await akamuAt(origin, ['cert', 'revoke', '--exact-name', host, '--reason', name, '--yes']);
+    const isRaised = at === NAMES.length;
+    if (isRaised) await akamuAt(origin, ['revoke', serial, '--reason', 'keyCompromise']);
     const { revokedMs } = await json(origin, 'cert', 'show', serial);
-    revoked.push({ serial, reason: codeOf(names.at(-1)!), atMs: revokedMs });
+    revoked.push({
+      serial,
+      reason: isRaised ? CODES.keyCompromise : codeOf(name),
+      atMs: revokedMs,
+    });
   }
 });
 test.after(() => Promise.all(members.map((member) => member.close())).then(() => {}));

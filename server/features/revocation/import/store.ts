@@ -17,7 +17,7 @@ import type { ImportResult } from './schemas.ts';
 import { entryItem, type Unchanged, type VerifiedCrl } from './verify.ts';
 
 /** A request for a long CRL stops after this time or this many entries. */
-const CRL_REQUEST_MS = 3_000;
+export const CRL_REQUEST_MS = 3_000;
 const CRL_REQUEST_ENTRIES = 20_000;
 
 export async function importPage(

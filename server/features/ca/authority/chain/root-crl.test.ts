@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { REVOCATION_REASONS } from '../../../../../core/lib/x509.ts';
 import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
 import { type Certificate, parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
@@ -57,11 +58,15 @@ test('RFC 5280 §5.2.3: the next CRL keeps all entries, has a higher number and 
   const key = unwrapOrRefuse(readCaKey(readFileSync(path('root-key.pem'), 'utf8')));
   const root = makeIssuer(key, fromPem(readFileSync(path('root.pem'), 'utf8'))[0]!.der);
   const entry = (serial: string, reason: number) => ({ serial, reason, atMs: NOW_MS - 1000 });
-  const added = rootListFile(config, caContext, [entry('0a', 0)]);
+  const earlier = Object.values(REVOCATION_REASONS).map((reason) =>
+    entry(`${10 + reason}`, reason),
+  );
+  const added = rootListFile(config, caContext, earlier);
   const last = rootListFile(config, { ...caContext, later: [added] }, [entry('ff0b', 1)]);
   const second = findRootCrl(added.pem, root.certificate)!;
   const third = findRootCrl(last.pem, root.certificate)!;
-  assert.equal(third.revoked, [entry('0a', 0), entry('ff0b', 1)]);
+  const sorted = third.revoked.toSorted((a, b) => a.serial.localeCompare(b.serial));
+  assert.equal(sorted, [...earlier, entry('ff0b', 1)]);
   assert.ok(third.number > second.number && second.number > rootList!.number);
   const pem = [second, third, rootList!].map(({ der }) => toPem(CRL_LABEL, der)).join('');
   assert.is(findRootCrl(pem, root.certificate)?.number, third.number);
