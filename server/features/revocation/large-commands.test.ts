@@ -6,10 +6,11 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { REVOKED_SERIAL } from '../../../core/features/acme/records/revoked-serial.ts';
 import { IMPORT_PAGE } from '../../../core/features/revocation/import.ts';
 import { VOUCH_PAGE } from '../../../core/features/revocation/index-lines.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
-import { refusal } from '../../../core/runtime/result.ts';
+import { done, refusal } from '../../../core/runtime/result.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { signCertificate } from '../../../io/pki/x509/certificate.ts';
 import { buildCrl } from '../../../io/pki/x509/crl.ts';
@@ -30,6 +31,7 @@ import type { OperatorSide } from '../../node/engine.ts';
 import { Member } from '../../testing/member.ts';
 import { AT_ONCE } from './cli/bulk-revoke.ts';
 import { BATCH } from './cli/recall.ts';
+import { MAX_BATCH_LENGTH } from './import/importer.ts';
 import { knownIssuers } from './import/issuers.ts';
 import { CRL_REQUEST_MS, importCrlEntries } from './import/store.ts';
 import { verifyCrl } from './import/verify.ts';
@@ -105,16 +107,20 @@ async function listed(...filters: string[]): Promise<readonly string[]> {
 }
 
 test('an import and an export of an archive', async () => {
-  const serials = numberedIds(IMPORT_PAGE + 1, '0a');
+  const serials = numberedIds(20 + IMPORT_PAGE + 1, '0a');
   const line = {
     pem: null,
     issuerKey: knownIssuers(member.authorities)[0]!.key,
     revokedMs: NOW_MS,
     reason: 'superseded',
   };
+  // The first batch ends early, at its limit in bytes.
+  const long = { padding: ' '.repeat(MAX_BATCH_LENGTH / 20) };
   const file = fileWith(
     'archive.jsonl',
-    serials.map((serial) => JSON.stringify({ serial, ...line })).join('\n'),
+    serials
+      .map((serial, at) => JSON.stringify({ serial, ...line, ...(at < 20 && long) }))
+      .join('\n'),
   );
   await withEachRefused(/^POST \/admin\/import\/certs$/, ['cert', 'import', file]);
   await assertOnCrl(serials);
@@ -156,43 +162,58 @@ test('vouching for lines of index.txt', async () => {
 });
 
 test('an import of a CRL, which counts as evidence only after its last entry', async () => {
-  const serials = numberedIds(IMPORT_PAGE + 1, '0d');
+  const serials = numberedIds(2 * IMPORT_PAGE + 1, '0d');
   const revoked = serials.map((serial) => ({ serial, atMs: NOW_MS, reason: 4 }));
   const period = { thisUpdateMs: NOW_MS, nextUpdateMs: NOW_MS + DAY_MS };
   const der = buildCrl({ issuer: member.authority.issuer, number: 1, revoked, ...period });
   const [crl, node] = [verifyCrl(member.authorities, der), member.engine.operator()];
   assert.ok(!('outcome' in crl) && node !== 'stopped');
+
+  // With this clock, a request runs out of time at each page that changes something.
+  const now = performance.now.bind(performance);
+  const counts = new Set<number>();
+  const hasty = () =>
+    now() + CRL_REQUEST_MS * counts.add(node.changeCount(REVOKED_SERIAL.name)).size;
+  await withStub(performance, 'now', hasty, async () => {
+    const args = ['cert', 'import', fileWith('large.crl', der)];
+    let requests = 0;
+    const refuseSecond = (request: string) => {
+      if (request === 'POST /admin/import/crl' && ++requests === 2) throw new Error(INJECTED);
+    };
+    assert.match(await akamuAt(member, args, refuseSecond).catch(String), INJECTED);
+    await akamuAt(member, args, refuseSecond);
+    assert.ok(requests >= 4, 'the second run must have needed several requests too');
+  });
+  await assertOnCrl(serials);
+
   const kinds: string[] = [];
-  const { now } = performance;
-  let skippedMs = 0;
   const store = async (step: Step) => {
-    const command = (async (input) => {
+    const command = async ({ kind }: { kind: string }) => {
       try {
         step();
       } catch {
         return refusal('unavailable', INJECTED, 'retry');
       }
-      kinds.push(input.kind);
-      skippedMs += CRL_REQUEST_MS;
-      return node.command(input);
-    }) as OperatorSide['command'];
-    for (let next: number | null = 0; next !== null; ) {
-      const result = await importCrlEntries({ ...node, command }, crl, next, false);
-      if (!result?.ok) throw new Error(JSON.stringify(result));
-      next = result.value.next;
-    }
+      kinds.push(kind);
+      return done({ results: serials.map(() => ({ revocation: 'known' })) });
+    };
+    const result = await importCrlEntries({ ...node, command } as OperatorSide, crl, 0, false);
+    if (!result?.ok) throw new Error(JSON.stringify(result));
   };
-  const assertIsStored = async () => {
-    kinds.length = 0;
-    await failEachStep('storing a CRL', store, () =>
-      assert.not(kinds.includes('add-crl-evidence')),
-    );
-    assert.equal(kinds.slice(-3), ['import', 'import', 'add-crl-evidence']);
-  };
-  // With this clock a request runs out of time after each page, and the next must continue it.
-  await withStub(performance, 'now', () => now.call(performance) + skippedMs, assertIsStored);
-  await assertOnCrl(serials);
-  await assertIsStored();
+  const stopped = now();
+  await withStub(
+    performance,
+    'now',
+    () => stopped,
+    () =>
+      failEachStep('storing a CRL', store, () =>
+        assert.equal(
+          kinds.splice(0).filter((kind) => kind !== 'import'),
+          [],
+        ),
+      ),
+  );
+  assert.equal(kinds, ['import', 'import', 'import', 'add-crl-evidence']);
 });
 
 test('a list, an export and a recall of certificates', async () => {

@@ -15,7 +15,7 @@ import { IndexImporter } from './index-importer.ts';
 import type { Summary } from './summary.ts';
 import { Tally } from './tally.ts';
 
-const MAX_BATCH_LENGTH = 2 * 1024 * 1024;
+export const MAX_BATCH_LENGTH = 2 * 1024 * 1024;
 
 export class Importer {
   readonly #server: AdminServer;
