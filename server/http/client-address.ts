@@ -4,7 +4,7 @@
 
 import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { bytesToIp, ipToBytes } from '../../core/lib/names/ip-address.ts';
+import { bytesToIp, ipToBytes, mappedIpv4 } from '../../core/lib/names/ip-address.ts';
 import {
   covers,
   type IpNetwork,
@@ -172,9 +172,10 @@ function isTrusted(trusted: readonly string[], bytes: Uint8Array): boolean {
   return networks.some((network) => covers(network, bytes));
 }
 
-/** Allows the port or brackets that proxies add. */
+/** Allows a zone, and the port or brackets that proxies add. A mapped address counts as IPv4. */
 function bytesOf(text: string): Uint8Array | undefined {
   const [, bracketed] = /^\[([^\]]+)\](?::\d+)?$/.exec(text) ?? [];
   const [, plain] = /^(?:::ffff:)?(\d+\.\d+\.\d+\.\d+)(?::\d+)?$/i.exec(bracketed ?? text) ?? [];
-  return ipToBytes(plain ?? bracketed ?? text.replace(/%.*/, ''));
+  const address = plain ?? (bracketed ?? text).replace(/%.*/, '');
+  return ipToBytes(plain ?? mappedIpv4(address) ?? address);
 }
