@@ -12,6 +12,7 @@ import type { Log } from '../../../../io/log.ts';
 import { PeerLog } from '../../../../io/peer/peer-log.ts';
 import { readTrustAnchors, tlsTrust } from '../../../../io/pki/trust-anchors.ts';
 import type { Config } from '../../../config/config.ts';
+import { connectionAddress } from '../../../http/client-address.ts';
 import type { OpenedCa } from '../../ca/authority/ca.ts';
 import {
   isOwnLeaf,
@@ -72,7 +73,7 @@ export function admitClients(
       serve!.call(server, socket);
       return;
     }
-    const from = socket.remoteAddress;
+    const from = connectionAddress(socket);
     notices.log('warn', 'client certificate rejected', undefined, { from, reason });
     setTimeout(() => socket.destroy(), FIRST_REQUEST_MS).unref();
     socket.once('data', (request: Buffer) => {
