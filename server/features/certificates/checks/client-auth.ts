@@ -154,6 +154,8 @@ function findingOf(
     code: 'client-auth-open',
     subject: id,
     ca: id,
+    // Only the lower roles can be restricted to a CA, and must not learn of others under its root.
+    ...(openings.some(({ ca }) => configuredId(ca) !== id) && { detailsRole: 'ca_operations' }),
     message: `Any ACME client can pass as a TLS client wherever CA "${id}" is trusted, such as in a VPN`,
     details: [...sources, `client certificate: ${example}`],
     fix: `a change of profiles can end the renewals of EST devices, so run akamu config check before you reload. To keep ACME clients out, ${fix}, or set external_account_required = true in [server]. Then run`,
