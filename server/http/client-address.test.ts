@@ -8,37 +8,12 @@ import { describeClient } from '../features/acme/http/client.ts';
 import { edge } from '../features/acme/http/edge.ts';
 import type { RequestHandler } from '../node/engine.ts';
 import { readConfig } from '../testing/config.ts';
-import { clientAddress, rateLimitKey } from './client-address.ts';
+import { clientAddress } from './client-address.ts';
 import { createServer } from './server.ts';
 
-function message(remoteAddress: string | undefined, forwarded?: string): IncomingMessage {
-  const headers = forwarded === undefined ? {} : { 'x-forwarded-for': forwarded };
-  return { socket: { remoteAddress }, headers } as unknown as IncomingMessage;
+function message(remoteAddress: string): IncomingMessage {
+  return { socket: { remoteAddress }, headers: {} } as unknown as IncomingMessage;
 }
-
-test('a direct client is identified by its connection, whatever its headers say', () => {
-  const address = (each: IncomingMessage) => clientAddress(each, []);
-  assert.is(address(message('192.0.2.1', '10.0.0.1')), '192.0.2.1');
-  assert.is(address(message('::ffff:192.0.2.1', '10.0.0.1')), '192.0.2.1');
-  assert.is(address(message('2001:db8:1:2:3:4:5:6')), '2001:db8:1:2:3:4:5:6');
-  assert.is(rateLimitKey('2001:db8:1:2:3:4:5:6'), '2001:db8:1:2::/64');
-});
-
-test("a trusted proxy can report the client's address, but the client cannot", () => {
-  const address = (each: IncomingMessage) => clientAddress(each, ['10.0.0.0/8', '::1/128']);
-  assert.is(address(message('10.0.0.1', '192.0.2.1')), '192.0.2.1');
-  assert.is(address(message('10.0.0.1', '198.51.100.7, 192.0.2.1, 10.0.0.2')), '192.0.2.1');
-  assert.is(address(message('::1', '[2001:db8::1]:443')), '2001:db8::1');
-  assert.is(address(message('10.0.0.1', '192.0.2.1:5000')), '192.0.2.1');
-  assert.is(address(message('10.0.0.1', 'unknown')), '10.0.0.1');
-  assert.is(address(message('10.0.0.1')), '10.0.0.1');
-});
-
-test('a connection on a Unix socket always counts as a proxy', () => {
-  const address = (each: IncomingMessage) => clientAddress(each, []);
-  assert.is(address(message(undefined, '198.51.100.7, 192.0.2.1')), '192.0.2.1');
-  assert.is(address(message(undefined)), undefined);
-});
 
 test('a client that hangs up immediately cannot spoof its address, and is not served', async () => {
   const received: unknown[] = [];

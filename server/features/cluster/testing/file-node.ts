@@ -11,6 +11,7 @@ import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { configAt } from '../../../cli/testing/node-directory.ts';
 import { renderErrors } from '../../../config/error.ts';
 import type { Check } from '../../../health/check.ts';
+import type { Listeners } from '../../../http/listeners.ts';
 import type { ServerNode } from '../../../serve/node.ts';
 import { Server } from '../../../serve/server.ts';
 import { loadConfig } from '../../../testing/config.ts';
@@ -62,6 +63,10 @@ ${gossip}\n`;
 
   get server(): ServerNode {
     return running.get(this)!.node;
+  }
+
+  get listeners(): Listeners {
+    return running.get(this)!.listeners.servers;
   }
 
   edit(change: (text: string) => string): void {
