@@ -322,6 +322,8 @@ for (const [layout, searcher] of LAYOUTS) {
         'jay.test',
         'jay-key',
         'jay@',
+        // A backup is of all CAs.
+        '"lastBackupMs":null',
         ...others,
         intermediate.serial,
         intermediate.pem.split('\n')[1],

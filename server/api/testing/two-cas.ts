@@ -44,6 +44,7 @@ allowed_identifiers = ['cn:.+', 'dns:.+']
 [profiles.providers.local.profiles.${ca}-hosts]
 ca = "${ca}"
 description = "Hosts of ${ca}"
+validity_days = ${ca === OWN ? 3 : 10}
 eku = ["server_auth"]`;
   return `id = "${first}"
 common_name = "The ${first} CA"
