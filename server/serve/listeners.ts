@@ -199,7 +199,12 @@ function publicRoutes(node: ServerNode): Routes {
     nowMs: Date.now,
   });
   const acme = edge({ maxBodyBytes: config.server.maxBodyBytes, client }, engine.answer, observe);
-  const logView = () => issuanceLog.opened?.view();
+  const logView = () => {
+    const view = issuanceLog.opened?.view();
+    // Until its initial sync is done, a node would report missing rows as the end of the log.
+    const isBehind = engine.running?.node.context.gossip?.isSynced === false;
+    return view && isBehind ? { ...view, reader: undefined } : view;
+  };
   return observeExceptions(observe, withLog(logView, observe, withOcsp(ocsp, observe, log, acme)));
 }
 
