@@ -2,7 +2,7 @@
 // Invariant: an ID that has a name is saved by name, since the same number may be another user there.
 
 import { statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { readIfPresent } from '../../../io/files/durable-files.ts';
 import type { FormerPermissions } from '../../../io/files/ownership.ts';
 import type { System } from '../installation/systemd/system.ts';
@@ -45,7 +45,9 @@ export function resolvePermissions(
     return found?.id ?? 0;
   };
   return (path) => {
-    const found = saved.find((each) => each.path === path);
+    // The log key's path is absolute even if its setting is not, and the directory may differ here.
+    const found =
+      saved.find((each) => each.path === path) ?? saved.find((each) => resolve(each.path) === path);
     return (
       found && {
         mode: found.mode,
