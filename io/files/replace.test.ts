@@ -138,12 +138,12 @@ rootTest('the owner and group stay', () => {
 rootTest("another user's link is followed only to that user's files", () => {
   for (const [path, target] of Object.entries({ file: 'a', dangling: 'b', directory: '.' })) {
     symlinkSync(target, path);
-    lchownSync(path, 1883, 1883);
+    lchownSync(path, 1883, 1885);
   }
   symlinkSync('file', 'chained');
   for (const path of ['file', 'dangling', 'directory/a', 'chained'])
     assert.throws(() => replaceFiles(update(path)), /which has another owner/);
-  chownSync('a', 1883, 1883);
+  chownSync('a', 1883, 1886);
   replaceFiles(update('chained'));
   assert.is(read('a'), 'new');
 });
@@ -215,14 +215,14 @@ rootTest("another user's file or link in a shared directory is refused", () => {
   writeFileSync('home/b', 'old');
   symlinkSync('home/b', 'link');
   symlinkSync('../link', 'home/chained');
-  for (const path of ['a', 'home/b', 'link']) lchownSync(path, 1883, 1883);
+  for (const path of ['a', 'home/b', 'link']) lchownSync(path, 1883, 1885);
   chmodSync('.', 0o1777);
   for (const path of ['a', 'link', 'home/chained']) {
     assert.throws(() => requireReplaceable(path), /belongs to another user/);
     assert.throws(() => replaceFiles(update(path)), /belongs to another user/);
   }
   replaceFiles(update('home/b'));
-  chownSync('.', 1883, 1883);
+  chownSync('.', 1883, 1887);
   replaceFiles(update('a'));
   assert.equal(['a', 'home/b'].map(read), ['new', 'new']);
 });

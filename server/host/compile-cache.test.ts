@@ -50,7 +50,7 @@ if (UID !== 0) skip(test, OWNER_TEST, 'only root can change the owner of a direc
 else
   test(OWNER_TEST, () => {
     mkdirSync(cache, 0o700);
-    chownSync(cache, 1, 1);
+    chownSync(cache, 1, 0);
     assert.is(privateCacheDirectory(program, UID), undefined);
   });
 

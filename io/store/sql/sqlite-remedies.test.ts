@@ -42,7 +42,7 @@ const rootTest = skipIf(test, process.geteuid?.() === 0 ? undefined : 'needs roo
 rootTest('a write-ahead log that another user left behind is named', () => {
   const path = join(tempDir(), 'akamu.db');
   for (const file of [path, `${path}-wal`]) writeFileSync(file, '');
-  chownSync(`${path}-wal`, 33, 33);
+  chownSync(`${path}-wal`, 33, 34);
   const { detail } = explainSqlite(path, new Error('unable to open database file'));
   assert.match(explanationText(detail), `${path}-wal belongs to user 33`);
 });

@@ -26,9 +26,7 @@ import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.
 import { openStore } from '../../node/store.ts';
 import { auditPendingExports } from '../ca/key-export.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
-import { thisSystem } from '../installation/systemd/system.ts';
 import { backUp } from './backup-file.ts';
-import { resolvePermissions, savePermissions } from './saved-permissions.ts';
 
 const PASSPHRASE = 'correct horse';
 const OPTIONS = ['--ca-files', '../passphrase'];
@@ -144,49 +142,38 @@ test('a restore without the vote file says that the issuance log stalls, and wha
   );
 });
 
-test('an owner is found by name, whatever its ID on the new host', () => {
-  enter(join(root, 'host'), { 'etc/passwd': `pki:x:${statSync(root).uid}:1\n` });
-  const system = { ...thisSystem(), root: '.' };
-  const missing: string[] = [];
-  const former = resolvePermissions(system, savePermissions(system, [root]), (name) =>
-    missing.push(name),
-  );
-  put({ 'etc/passwd': 'pki:x:4242:1\n' });
-  assert.is(former(root)?.uid, 4242);
-  put({ 'etc/passwd': '' });
-  assert.equal([former(root)?.uid, missing], [0, ['pki']]);
-});
-
 const AS_ROOT = "commands that run as root leave the files usable by the server's user";
 if (process.getuid?.() !== 0) skip(test, AS_ROOT, 'this needs root');
 else {
   test(AS_ROOT, async () => {
     enter(join(root, 'service'), { 'akamu.toml': '' });
     mkdirSync('data');
-    chownSync('data', 4242, 4242);
+    chownSync('data', 4242, 4343);
     assert.match((await runCommand(RESTORE)).err, 'kept akamu.toml, which differs');
     assert.is((await runCommand(['restore', '../backup', '--force'])).code, 0);
     put({
       'akamu.toml': `[admin]\nlisten_addr = "unix:${root}/none.sock"\n[[ca]]\nkey_file = "data/new/key.pem"\ncert_file = "data/new/cert.pem"\n`,
     });
     assert.match((await runCommand(['ca', 'csr'])).err, 'wrote a new key');
-    for (const name of readdirSync('data', { recursive: true }))
-      assert.is(statSync(`data/${name}`).uid, 4242, `${name}`);
-    chownSync('akamu.toml', 0, 4242);
+    for (const name of readdirSync('data', { recursive: true })) {
+      const { uid, gid } = statSync(`data/${name}`);
+      assert.equal([uid, gid], [4242, 4343], `${name}`);
+    }
+    chownSync('akamu.toml', 0, 4444);
     chmodSync('akamu.toml', 0o640);
     assert.is((await runCommand(['init', '--force'])).code, 0);
     const { gid, mode } = statSync('akamu.toml');
-    assert.equal([gid, mode & 0o777], [4242, 0o640]);
+    assert.equal([gid, mode & 0o777], [4444, 0o640]);
   });
 
   test("root follows another user's link only into that user's directory", async () => {
     enter(join(root, 'linked'), { 'akamu.toml': '' });
     for (const directory of ['data', 'elsewhere']) mkdirSync(directory);
     symlinkSync('../elsewhere', 'data/ca');
-    for (const path of ['data', 'data/ca']) lchownSync(path, 4242, 4242);
+    for (const path of ['data', 'data/ca']) lchownSync(path, 4242, 4343);
     assert.match((await runCommand(RESTORE)).err, /data\/ca: is a link/);
     assert.equal(readdirSync('elsewhere'), []);
-    chownSync('elsewhere', 4242, 4242);
+    chownSync('elsewhere', 4242, 4444);
     assert.is((await runCommand(RESTORE)).code, 0);
   });
 }

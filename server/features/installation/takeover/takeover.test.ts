@@ -1,5 +1,6 @@
 // `akamu init --from` neither overwrites nor weakens a key. takeover.slow.test.ts has other CAs' folders.
 
+import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -9,15 +10,27 @@ import { withFailingRename } from '../../../../io/testing/failing-rename.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import { createCas, enter, filesIn, put } from '../../../cli/testing/node-directory.ts';
+import { parseTable } from '../../../config/edit.ts';
+import { tomlOf } from '../../../config/testing/settings.ts';
+import { distinct } from '../../../testing/distinct-host.ts';
 
 const OLD = '../old/data/ca';
 const FROM = `--from ${OLD} --from-key ${OLD}/key.pem --from-password-file ../old/password`;
+const NAME = distinct({
+  common_name: 'Name',
+  organization: 'Organization',
+  organizational_unit: 'Unit',
+  country: 'NZ',
+  state: 'State',
+  locality: 'Locality',
+});
 const home = process.cwd();
 const root = tempDir();
 
 useCheapPassphrases(test);
 test.before(() => {
-  const config = '[[ca]]\nkey_password_file = "password"';
+  const names = Object.entries(NAME).map(([key, value]) => [`ca.0.${key}`, value]);
+  const config = tomlOf(Object.fromEntries(names), { 'ca.0.key_password_file': 'password' });
   enter(join(root, 'old'), { 'akamu.toml': config, password: 'the old password', short: 'short' });
   createCas();
 });
@@ -51,6 +64,19 @@ test('the key stays encrypted and private, and no CA or database is overwritten'
   renameSync('data/ca', 'data/moved');
   put({ 'data/akamu.db': '' });
   assert.match(await init('--force'), 'already has a CA (data/akamu.db)');
+});
+
+test("each part of the old CA's name, and each of its certificates, goes to its own place", async () => {
+  enter(join(root, 'named'));
+  assert.match(await init(), /^0 /);
+  const [ca] = parseTable(readFileSync('akamu.toml', 'utf8'))['ca'] as Record<string, string>[];
+  for (const [key, value] of Object.entries(NAME))
+    assert.match(ca![key]!, RegExp(`^${value}\\b`), key);
+  for (const file of ['cert.pem', 'root.pem']) {
+    const first = (folder: string) =>
+      new X509Certificate(readFileSync(`${folder}/${file}`)).fingerprint256;
+    assert.is(first('data/ca'), first(OLD), file);
+  }
 });
 
 test.run();
