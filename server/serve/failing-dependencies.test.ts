@@ -10,6 +10,7 @@ import type { DnsServer } from '../../io/dns/testing/dns-server.ts';
 import { BaseStore } from '../../io/store/base-store.ts';
 import { StoreError } from '../../io/store/store.ts';
 import { withStub } from '../../io/testing/builtin-stub.ts';
+import type { Faults } from '../../tools/rig/faulty-provider.ts';
 import { holdsWithin } from '../../tools/rig/until.ts';
 import { TokenWatch } from '../features/ca/token-watch.ts';
 import { MIN_PAUSE_MS } from '../features/enrollment/issuer-keys.ts';
@@ -141,9 +142,13 @@ const STRICT_CLUSTER: Record<string, Outage> = {
   "the node's clock is wrong": {
     breaks: ['core'],
     except: NOT_READY,
-    run: ({ node }, during) => {
-      const { peers } = node.server.engine.running!.membership!.calls.clocks;
-      return withStub(peers, 'verdict', () => ({ error: 'wrong clock', action: 'stop' }), during);
+    run: async ({ node }, during) => {
+      const { driver, membership } = node.server.engine.running!;
+      const verdict = () => ({ error: 'wrong clock', action: 'stop' }) as const;
+      const changes = () => ['account', 'order', 'certificate'].map(driver.changeCount, driver);
+      const before = changes();
+      await withStub(membership!.calls.clocks.peers, 'verdict', verdict, during);
+      assert.equal(changes(), before, 'a request that is turned away must change nothing');
     },
   },
   'the peer is down': {
@@ -197,6 +202,15 @@ async function withoutNames(dns: DnsServer, names: readonly string[], during: Du
   for (const name of names) dns.misbehave(name, 'SERVFAIL');
   await during();
   for (const name of names) dns.delete(name);
+}
+
+/** A login gets 502 if the node redeems its code, which another node could then not use. */
+function keepingLoginCodes({ provider }: Site, during: During): Promise<void> {
+  const outage: Faults['outage'] = {
+    path: '/token',
+    respond: (reply) => reply.writeHead(500).end(),
+  };
+  return withStub(provider, 'faults', { outage }, during);
 }
 
 /** Moves the clocks until the response arrives. */
@@ -285,12 +299,14 @@ async function wrongResponses(site: Site, { endpoints, summary }: Clients, outag
     else for (const each of tried.filter(isRead)) await requireWorking('before', each);
     for (const batch of outage.isPerRequest ? requests.map((each) => [each]) : [requests]) {
       await site.node.ready();
-      await outage.run(site, async () => {
+      const during = async (): Promise<void> => {
         for (const [each, send] of batch) {
           const reply = await (outage.holds?.test(each.name) ? hurry(site, send()) : send());
           judge('during', each, reply, expected(each, outage));
         }
-      });
+      };
+      const isOutOfService = outage.breaks.includes('core');
+      await outage.run(site, isOutOfService ? () => keepingLoginCodes(site, during) : during);
     }
   });
 
