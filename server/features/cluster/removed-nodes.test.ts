@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
 import { runCommand } from '../../cli/testing/command.ts';
+import { distinct } from '../../testing/distinct-host.ts';
 import { fixSuite, skipTime } from '../../testing/fixes.ts';
 import { FileNode } from './testing/file-node.ts';
 
@@ -94,12 +95,19 @@ test('nodes that have removed each other report that, until they have rejoined',
   await b.stop();
   await expectReported(a);
   await a.stop();
-  for (const node of [a, b]) {
+  const plans = distinct([
+    { former: ids.a, url: a.url },
+    { former: ids.b, url: b.url },
+  ]);
+  for (const [index, node] of [a, b].entries()) {
     node.edit((text) => text.replace(/^peers = .*/m, `peers = ["${a.url}", "${b.url}"]`));
-    const { code, err } = await node.run('node', 'rejoin', '--yes');
+    const { code, out, err } = await node.run('node', 'rejoin', '--yes');
     assert.is(code, 0, err);
+    const [own, other] = [plans[index]!, plans[1 - index]!];
+    assert.is(out, `this node  ${own.former}\nremoved    ${other.former} at ${other.url}\n`);
   }
   await Promise.all([a.start(), b.start()]);
+  distinct([ids.a, ids.b, idOf(a), idOf(b)]);
   for (const node of [a, b])
     await node.until('be healthy', async () => (await node.run('cluster', 'status')).code === 0);
 });
