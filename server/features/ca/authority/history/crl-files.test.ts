@@ -2,9 +2,11 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { MAX_FILE_BYTES } from '../../../../../io/files/operator-file.ts';
+import { toPem } from '../../../../../io/pki/pem.ts';
 import { countsAround } from '../../../../../io/testing/parts.ts';
 import type { ParentCrl } from '../chain/parent-crl.ts';
-import { crlFiles, crlsInFiles, MAX_PARENT_CRL_BYTES, PART_BYTES } from './crl-files.ts';
+import { crlFiles, crlsInFiles, MAX_PARENT_CRL_BYTES, PART_BYTES, sizeError } from './crl-files.ts';
 
 test('a CRL of any size comes back from all of its files, in any order, and from no fewer', () => {
   for (const bytes of [...countsAround(PART_BYTES), MAX_PARENT_CRL_BYTES]) {
@@ -23,6 +25,22 @@ test('a CRL of any size comes back from all of its files, in any order, and from
       }
     }
   }
+});
+
+test('a CRL counts from its first arrival, and other blocks are skipped', () => {
+  const pem = toPem('CERTIFICATE', Uint8Array.of(1)) + toPem('X509 CRL', Uint8Array.of(2));
+  const found = crlsInFiles([7, 5].map((atMs) => ({ pem, atMs })));
+  assert.equal(
+    found.map(({ der, receivedMs }) => [...der, receivedMs]),
+    [[2, 5]],
+  );
+});
+
+test('a CRL that is too large to replicate belongs in cert_file, if it fits there', () => {
+  const fix = (bytes: number) => sizeError({ der: new Uint8Array(bytes) } as ParentCrl)?.fix;
+  assert.is(fix(MAX_PARENT_CRL_BYTES), undefined);
+  assert.match(fix(MAX_PARENT_CRL_BYTES + 1)!, 'append it');
+  assert.match(fix(MAX_FILE_BYTES)!, 'leave it out');
 });
 
 test.run();

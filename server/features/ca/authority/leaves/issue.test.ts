@@ -335,4 +335,11 @@ test('a signature that the token refuses fails the order, but an outage does not
   assert.is(await failWith(outage).catch((error) => error), outage);
 });
 
+test("notAfter may use all of the leeway, but must be after the issuer's start", async () => {
+  const notAfterMs = START_MS + 91 * DAY_MS + leewayMs(90 * DAY_MS);
+  assert.is(issued(await issueLeafAsync(ca, request({ notAfterMs }))).notAfterMs, notAfterMs);
+  const early = request({ notBeforeMs: START_MS - DAY_MS, notAfterMs: START_MS });
+  refused(await issueLeafAsync(ca, early), 'serverInternal', /not valid until/);
+});
+
 test.run();

@@ -36,8 +36,8 @@ import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../../../io/pki/x509/name.ts';
 import { encodedOid, OID } from '../../../../../io/pki/x509/oids.ts';
-import { leafValidity, planLeaf, planRoot } from '../profile.ts';
-import type { LeafPolicy } from './leaf-policy.ts';
+import { leafValidity, leewayMs, planLeaf, planRoot } from '../profile.ts';
+import { type LeafPolicy, leafSubject } from './leaf-policy.ts';
 import { CHECKS, type Expectation, lintLeaf } from './lint.ts';
 
 const START_MS = Date.UTC(2026, 5, 1);
@@ -341,6 +341,21 @@ test('every check has a case here', () => {
     [...CHECKS.keys()].filter((name) => !covered.has(name)),
     [],
   );
+});
+
+test('the longest serial number and validity pass, and so does only the kept subject', () => {
+  assert.equal(failures({ serial: new Uint8Array(20).fill(0x7f) }), []);
+  assert.is(failures({ serial: new Uint8Array(20).fill(0x80) }).length, 1);
+  const notAfterMs = START_MS + 10 * DAY_MS + leewayMs(10 * DAY_MS);
+  assert.equal(
+    lintLeaf(signCertificate({ ...good, notAfterMs }, caKey), { ...expected, ...lengthy }),
+    [],
+  );
+  const keptSubject = encodeName({ commonName: 'Kept' });
+  const keeping = { ...expected, policy: { ...POLICY, keptSubject } };
+  const subject = leafSubject(keeping.policy, 'a.test');
+  assert.equal(lintLeaf(signCertificate({ ...good, subject }, caKey), keeping), []);
+  assert.is(lintLeaf(signCertificate(good, caKey), keeping).length, 1);
 });
 
 test.run();

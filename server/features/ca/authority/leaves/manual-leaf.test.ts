@@ -11,7 +11,7 @@ import { OID } from '../../../../../io/pki/x509/oids.ts';
 import { unwrapOrRefuse } from '../../../../../io/pki/x509/refusal.ts';
 import type { LeafPolicy } from './leaf-policy.ts';
 import { describeLeaf } from './manual-leaf.ts';
-import { chooseNames } from './manual-names.ts';
+import { chooseNames, isMeantAsCommonName, toWritten } from './manual-names.ts';
 
 const key = generateCaKey('ec:P-256', randomBytes);
 const written = (text: string) => ({ text, name: unwrapOrRefuse(readName(text)) });
@@ -55,6 +55,30 @@ test('what is left out depends on the profile and the chain', () => {
   assert.equal(ignored({}), ['O "Plant"', 'OU "Line 7"', 'key usage keyAgreement']);
   assert.equal(ignored({ terms }), ['OU "Line 7"', 'CN "a.test"', 'extended key usage clientAuth']);
   assert.ok(ignored({ needsEmptySubject: true }).includes('CN "a.test"'));
+});
+
+test('a first name is the common name only if it is of no other type that could be meant', () => {
+  const patterns = ['cn:.*', 'dns:nas'];
+  const names = ['Jane Doe', 'jdoe', 'nas', 'a.test', 'me@a', 'urn:x', 'dns:x'];
+  assert.equal(
+    names.filter((text) => isMeantAsCommonName(text, patterns)),
+    ['Jane Doe', 'jdoe'],
+  );
+  assert.not.ok(isMeantAsCommonName('Jane Doe', []));
+});
+
+test("the operator's names replace the CSR's on request, and a CN that repeats a SAN is no name", () => {
+  const host = written(`${'a'.repeat(59)}.test`);
+  const csr = request(
+    { commonName: 'Jane' },
+    subjectAltName([written('b.test').name], 'not critical'),
+  );
+  const alone = { identifiers: [host.name], commonName: host.text };
+  assert.equal(chooseNames(csr, [host], true), alone);
+  assert.equal(chooseNames(csr, [toWritten({ type: 'cn', text: host.text }), host], true), alone);
+  assert.equal(chooseNames(csr, [], false, ['cn:.*']), {
+    identifiers: [{ type: 'cn', value: 'Jane' }],
+  });
 });
 
 test.run();

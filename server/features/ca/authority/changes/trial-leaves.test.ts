@@ -1,0 +1,86 @@
+// A change is refused if OpenSSL accepts the CA's leaves before it, but not after it.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { nullValue } from '../../../../../io/pki/der.ts';
+import { extension } from '../../../../../io/pki/x509/extensions.ts';
+import { nameConstraints } from '../chain/name-constraints.ts';
+import {
+  ACCEPTED,
+  CONFIG,
+  caOf,
+  certificates,
+  certify,
+  day,
+  NOW,
+  type Terms,
+} from '../testing/pki.ts';
+import { type Change, tryLeaves } from './trial-leaves.ts';
+
+const UNKNOWN = { more: [extension('1.3.6.1.4.1.32473.9', 'critical', nullValue())] };
+const root = certify('Root');
+const issuing = certify('CA', { by: root });
+const other = certify('Other');
+const current = caOf(issuing, root).files;
+const renewed = (terms: Terms, name = 'CA') =>
+  caOf(certify(name, { by: root, key: issuing.key, ...terms }), terms.by ?? root).files;
+const rootWith = (terms: Terms) => certificates(certify('Root', { key: root.key, ...terms }));
+const middle = certify('Middle', { by: root });
+const deeper = caOf(certify('CA 2', { by: middle }), middle, root).files;
+const narrowed = renewed({ more: nameConstraints(['a.test']) });
+const moved = renewed({ by: other });
+
+const CASES: readonly [what: string, Partial<Change>, RegExp][] = [
+  ['an unknown critical extension', { next: renewed(UNKNOWN) }, /reject new cert/],
+  ['a CA that is rejected already', { current: renewed(UNKNOWN), next: moved }, ACCEPTED],
+  [
+    'a CA without its root',
+    { current: caOf(issuing).files, next: moved, changesRoot: true },
+    ACCEPTED,
+  ],
+  ['another name for the key', { next: renewed({}, 'Renamed') }, /reject existing cert/],
+  ['a new key', { next: deeper, heldRoots: rootWith({}) }, ACCEPTED],
+  ['another root', { next: moved }, /reject new cert/],
+  [
+    'another root on request',
+    { next: moved, changesRoot: true, heldRoots: rootWith({}) },
+    ACCEPTED,
+  ],
+  [
+    'a stricter earlier root',
+    { next: deeper, heldRoots: rootWith({ pathLength: 1 }) },
+    /earlier root/,
+  ],
+  [
+    'an expired earlier root',
+    { next: deeper, heldRoots: rootWith({ notAfterMs: day(-1) }) },
+    ACCEPTED,
+  ],
+  ['narrower names', { next: narrowed }, ACCEPTED],
+  [
+    'names without the server',
+    { next: narrowed, ownName: { type: 'dns', value: 'b.test' } },
+    /for b.test/,
+  ],
+  [
+    'disjoint names',
+    { current: narrowed, next: renewed({ more: nameConstraints(['b.test']) }) },
+    ACCEPTED,
+  ],
+];
+
+for (const [what, changes, expected] of CASES) {
+  test(`the trial of ${what}`, async () => {
+    const change = {
+      current,
+      next: current,
+      changesRoot: false,
+      heldRoots: [],
+      ownName: undefined,
+    };
+    const trial = tryLeaves({ ...change, ...changes }, CONFIG, NOW);
+    assert.match(await trial.then(() => 'accepted', String), expected);
+  });
+}
+
+test.run();
