@@ -114,11 +114,15 @@ function issue(ca: CertificateAuthority): X509Certificate {
 test('a key without a certificate is refused, and both files are named', () => {
   const config = stored({ key: key.toPem() });
   refuses(config, /key_file .*ca-key\.pem exists but cert_file .*ca\.pem is missing; restore/);
+  refuses(config, /move the key away/);
 });
 
 test('a certificate without a key is refused, and both files are named', () => {
   const config = stored({ cert: rootPem(key) });
-  refuses(config, /cert_file .*ca\.pem exists but key_file .*ca-key\.pem is missing; restore/);
+  refuses(
+    config,
+    /cert_file .*ca\.pem exists but key_file .*ca-key\.pem is missing; restore the key/,
+  );
 });
 
 const DAMAGED: readonly [what: string, files: Parameters<typeof stored>[0], pattern: RegExp][] = [

@@ -88,18 +88,17 @@ test("the served CRL is a current one that has all of Akamu's revocations, if th
 
 test('RFC 5280 §5.3.1: only a later, full CRL of the parent itself releases a hold', () => {
   const held = crl({ revoked: [HOLD, revoked('01')] });
-  for (const [index, [changes, isReleased]] of (
-    [
-      [{ number: 2n }, true],
-      [{ thisUpdateMs: NOW_MS }, true],
-      [{}, false],
-      [{ number: 0n, thisUpdateMs: NOW_MS }, false],
-      [{ number: 2n, revoked: [HOLD] }, false],
-      [{ number: 2n, isOwn: true }, false],
-      [{ number: 2n, isFull: false }, false],
-      [{ number: 2n, signer: issuing.certificate }, false],
-    ] as const
-  ).entries()) {
+  const cases = [
+    [{ number: 2n }, true],
+    [{ thisUpdateMs: NOW_MS }, true],
+    [{}, false],
+    [{ number: 0n, thisUpdateMs: NOW_MS }, false],
+    [{ number: 2n, revoked: [HOLD] }, false],
+    [{ number: 2n, isOwn: true }, false],
+    [{ number: 2n, isFull: false }, false],
+    [{ number: 2n, signer: issuing.certificate }, false],
+  ] as const;
+  for (const [index, [changes, isReleased]] of cases.entries()) {
     const { revoked: left, isFull } = parent.withoutReleasedHolds(held, [crl(changes)]);
     assert.equal([left, isFull], [held.revoked.slice(+isReleased), !isReleased], `case ${index}`);
   }

@@ -55,6 +55,7 @@ test('RFC 5280 §6.1: leaves carry the policies that the chain requires, and no 
     [[of(A), REQUIRED, `policyMappings=${A}:${B}`], [of(A, B)], [B]],
     [[of(A), `${REQUIRED},inhibitPolicyMapping:0`], [of(A), `policyMappings=${A}:${B}`], []],
     [[of(A), REQUIRED, 'inhibitAnyPolicy=0'], [of(ANY)], []],
+    [[of(A), REQUIRED, 'inhibitAnyPolicy=1'], [of(ANY)], [A]],
     [[of(A), REQUIRED], [of(B)], []],
   ];
   for (const [upper, issuing, expected] of cases) {

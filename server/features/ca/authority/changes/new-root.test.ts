@@ -16,18 +16,13 @@ import {
   NOW,
   NOW_MS,
   newKey,
-  type Terms,
+  under,
 } from '../testing/pki.ts';
 import { newRoot, requireSwitched, switchRoot } from './new-root.ts';
 
 const keys = { rootKey: newKey(), key: newKey() };
 const move = (ca: CaInMemory, held: Certificate[] = [], config = CONFIG) =>
   newRoot(ca, config, NOW, keys, held);
-
-function under(terms: Terms) {
-  const by = certify('Root', terms);
-  return caOf(certify('CA', { by }), by);
-}
 
 test('the old root signs the new one if its path length allows, and nothing once it is invalid', () => {
   const key = newKey();

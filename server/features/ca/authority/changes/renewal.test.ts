@@ -21,8 +21,8 @@ import {
   NOW,
   NOW_MS,
   newKey,
-  type Terms,
   type TestCa,
+  under,
 } from '../testing/pki.ts';
 import { beginCeremony, type Ceremony, type RenewalOptions, renew } from './renewal.ts';
 
@@ -35,16 +35,12 @@ const rekey = { newKey: newKey() };
 const renewal = (ceremony: Ceremony, options?: RenewalOptions) =>
   renew(ceremony, CONFIG, NOW, options);
 
-function under(rootTerms: Terms, terms: Terms = {}) {
-  const by = certify('Root', rootTerms);
-  return caOf(certify('CA', { by, ...terms }), by);
-}
-
 test("a ceremony needs the parent's certificate and key, unless the CA is its own root", () => {
   const begin = ({ key }: TestCa, ...chain: TestCa[]) => {
+    // A key that is kept offline need not be encrypted.
     const file = join(tempDir(), 'key.pem');
     writeFileSync(file, key.toPem());
-    return beginCeremony(CONFIG, caOf(...chain).history, file);
+    return beginCeremony({ ...CONFIG, requireEncryptedKey: true }, caOf(...chain).history, file);
   };
   assertOutcomes([
     [() => begin(root, issuing, root), ACCEPTED],

@@ -30,55 +30,31 @@ const deeper = caOf(certify('CA 2', { by: middle }), middle, root).files;
 const narrowed = renewed({ more: nameConstraints(['a.test']) });
 const moved = renewed({ by: other });
 
+const partial = caOf(issuing).files;
+const disjoint = renewed({ more: nameConstraints(['b.test']) });
+const [strict, expired] = [rootWith({ pathLength: 1 }), rootWith({ notAfterMs: day(-1) })];
+const ownName = { type: 'dns', value: 'b.test' } as const;
+const UNCHANGED = { current, next: current, changesRoot: false, heldRoots: [], ownName: undefined };
+
 const CASES: readonly [what: string, Partial<Change>, RegExp][] = [
   ['an unknown critical extension', { next: renewed(UNKNOWN) }, /reject new cert/],
+  ['an expired certificate', { next: renewed({ notAfterMs: day(-1) }) }, /expires before/],
   ['a CA that is rejected already', { current: renewed(UNKNOWN), next: moved }, ACCEPTED],
-  [
-    'a CA without its root',
-    { current: caOf(issuing).files, next: moved, changesRoot: true },
-    ACCEPTED,
-  ],
+  ['a CA without its root', { current: partial, next: moved, changesRoot: true }, ACCEPTED],
   ['another name for the key', { next: renewed({}, 'Renamed') }, /reject existing cert/],
   ['a new key', { next: deeper, heldRoots: rootWith({}) }, ACCEPTED],
   ['another root', { next: moved }, /reject new cert/],
-  [
-    'another root on request',
-    { next: moved, changesRoot: true, heldRoots: rootWith({}) },
-    ACCEPTED,
-  ],
-  [
-    'a stricter earlier root',
-    { next: deeper, heldRoots: rootWith({ pathLength: 1 }) },
-    /earlier root/,
-  ],
-  [
-    'an expired earlier root',
-    { next: deeper, heldRoots: rootWith({ notAfterMs: day(-1) }) },
-    ACCEPTED,
-  ],
+  ['another root on request', { next: moved, changesRoot: true, heldRoots: strict }, ACCEPTED],
+  ['a stricter earlier root', { next: deeper, heldRoots: strict }, /earlier root/],
+  ['an expired earlier root', { next: deeper, heldRoots: expired }, ACCEPTED],
   ['narrower names', { next: narrowed }, ACCEPTED],
-  [
-    'names without the server',
-    { next: narrowed, ownName: { type: 'dns', value: 'b.test' } },
-    /for b.test/,
-  ],
-  [
-    'disjoint names',
-    { current: narrowed, next: renewed({ more: nameConstraints(['b.test']) }) },
-    ACCEPTED,
-  ],
+  ['names without the server', { next: narrowed, ownName }, /for b.test/],
+  ['disjoint names', { current: narrowed, next: disjoint }, ACCEPTED],
 ];
 
 for (const [what, changes, expected] of CASES) {
   test(`the trial of ${what}`, async () => {
-    const change = {
-      current,
-      next: current,
-      changesRoot: false,
-      heldRoots: [],
-      ownName: undefined,
-    };
-    const trial = tryLeaves({ ...change, ...changes }, CONFIG, NOW);
+    const trial = tryLeaves({ ...UNCHANGED, ...changes }, CONFIG, NOW);
     assert.match(await trial.then(() => 'accepted', String), expected);
   });
 }

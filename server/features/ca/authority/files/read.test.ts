@@ -10,7 +10,6 @@ import { crlsInPem } from '../history/crl-files.ts';
 import { ACCEPTED, assertOutcomes, certify, crlFile, day, pemOf } from '../testing/pki.ts';
 import {
   checkIssuing,
-  openKey,
   parseCertificates,
   readCertFile,
   readGivenFile,
@@ -45,17 +44,6 @@ test('a given file may have only CRLs, but any other must have what its setting 
     [() => readKeyFile('key_file', fileWith(pemOf(root))), /^key_file .*file.pem/],
     [() => withFileName(path, () => parseCertificates(MALFORMED)), /file.pem.*not valid DER/],
   ]);
-});
-
-test("a bug is not reported as a problem with the operator's file", () => {
-  const access = {
-    id: 'default',
-    get requireEncryptedKey(): boolean {
-      throw new RangeError('a bug');
-    },
-  };
-  const open = () => openKey('key_file', fileWith(root.key.toPem()), access);
-  assert.throws(open, (error: unknown) => error instanceof RangeError);
 });
 
 test('a certificate and its issuer count as expired from their last moment', () => {

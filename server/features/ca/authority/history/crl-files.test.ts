@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { MAX_CA_FILE_LENGTH } from '../../../../../core/features/ca/files.ts';
 import { MAX_FILE_BYTES } from '../../../../../io/files/operator-file.ts';
 import { toPem } from '../../../../../io/pki/pem.ts';
 import { countsAround } from '../../../../../io/testing/parts.ts';
@@ -14,6 +15,12 @@ test('a CRL of any size comes back from all of its files, in any order, and from
       const der = Uint8Array.from({ length: bytes }, (_, at) => at % 251);
       const crl = { der, isFull, isOwn: true } as unknown as ParentCrl;
       const files = crlFiles(crl).map((pem, at) => ({ pem, atMs: -at }));
+      const isWhole = isFull && toPem('X509 CRL', der).length <= MAX_CA_FILE_LENGTH;
+      assert.is(
+        files.some(({ pem }) => pem.includes('BEGIN X509 CRL')),
+        isWhole,
+        `${bytes} bytes`,
+      );
       const found = crlsInFiles([...files, ...files]);
       assert.equal(
         found.map((each) => Buffer.compare(each.der, der)),

@@ -35,74 +35,60 @@ const key = sealKey(SECRET, successor.key);
 const fileOf = (each: TestCa) => ({ pem: pemOf(each) });
 
 function record(signer: TestCa, ...chain: [TestCa, ...TestCa[]]): NewFile {
-  return {
-    pem: signChainRecord(
-      { number: 1, delayMs: 0, certificates: proposalOf(...chain).certificates },
-      signer.key,
-    ),
-  };
+  const content = { number: 1, delayMs: 0, certificates: proposalOf(...chain).certificates };
+  return { pem: signChainRecord(content, signer.key) };
 }
 
 test('a file is accepted only if each of its blocks belongs to the CA', () => {
-  const upload = (file: NewFile, state = ca, ...local: TestCa[]) => {
-    const opened = buildCa(CONFIG, state.history, state);
-    return uploadError(
-      file,
-      opened,
-      state.later,
-      SECRET,
-      local.map((each) => each.key),
-    );
-  };
+  const upload = (file: NewFile, state = ca, local: TestCa['key'][] = []) =>
+    uploadError(file, buildCa(CONFIG, state.history, state), state.later, SECRET, local);
   const csr = firstRequest(CONFIG, successor.key);
   const move = record(issuing, moved, other);
   const signature = toPem(SIGNATURE_LABEL, Uint8Array.of(1));
-  for (const [index, [error, expected]] of (
-    [
-      [upload({ pem: 'text' }), /not in PEM/],
-      [upload({ pem: pemOf(renewed) + other.key.toPem() }), /unexpected PRIVATE KEY/],
-      [upload({ pem: toPem('CERTIFICATE', Uint8Array.of(1)) }), /not valid DER/],
-      [upload(fileOf(renewed)), ACCEPTED],
-      [upload(fileOf(issuing), caOf(issuing)), ACCEPTED],
-      [upload(fileOf(moved)), /not signed by a certificate/],
-      [upload(fileOf(moved), ca.with(move)), ACCEPTED],
-      [upload(fileOf(successor)), /not for a key of this CA/],
-      [upload({ ...fileOf(successor), key }), ACCEPTED],
-      [upload(fileOf(successor), ca, successor), ACCEPTED],
-      [upload(crlFile(root)), ACCEPTED],
-      [upload(crlFile(other)), /CRL was not signed/],
-      [upload({ pem: csr, key }), ACCEPTED],
-      [upload({ pem: csr, key: sealKey(SECRET, other.key) }), /without its key/],
-      [upload(move), ACCEPTED],
-      [upload({ pem: move.pem + signature }), /malformed/],
-      [upload({ pem: toPem(CHAIN_LABEL, Buffer.from('{}')) + signature, key }), /malformed/],
-      [upload(record(successor, successor, root)), /not signed by a key/],
-      [upload({ ...record(successor, successor, root), key }), ACCEPTED],
-    ] as const
-  ).entries()) {
+  const cases = [
+    [upload({ pem: 'text' }), /not in PEM/],
+    [upload({ pem: pemOf(renewed) + other.key.toPem() }), /unexpected PRIVATE KEY/],
+    [upload({ pem: toPem('CERTIFICATE', Uint8Array.of(1)) }), /not valid DER/],
+    [upload(fileOf(renewed)), ACCEPTED],
+    [upload(fileOf(issuing), caOf(issuing)), ACCEPTED],
+    [upload(fileOf(moved)), /not signed by a certificate/],
+    [upload(fileOf(moved), ca.with(move)), ACCEPTED],
+    [upload(fileOf(successor)), /not for a key of this CA/],
+    [upload({ ...fileOf(successor), key }), ACCEPTED],
+    [upload(fileOf(successor), ca, [successor.key]), ACCEPTED],
+    [upload(crlFile(root)), ACCEPTED],
+    [upload(crlFile(other)), /CRL was not signed/],
+    [upload({ pem: csr, key }), ACCEPTED],
+    [upload({ pem: csr, key: sealKey(SECRET, other.key) }), /without its key/],
+    [upload(move), ACCEPTED],
+    [upload({ pem: move.pem + signature }), /malformed/],
+    [upload({ pem: toPem(CHAIN_LABEL, Buffer.from('{}')) + signature, key }), /malformed/],
+    [upload(record(successor, successor, root)), /not signed by a key/],
+    [upload({ ...record(successor, successor, root), key }), ACCEPTED],
+  ] as const;
+  for (const [index, [error, expected]] of cases.entries()) {
     assert.match(error ?? 'accepted', expected, `case ${index}: ${error}`);
   }
 });
 
 test('a stored chain takes effect only if it is complete and signed, and its key is known', () => {
+  const ids = (chain: readonly { serial: string }[]) => chain.map(({ serial }) => serial);
   const sameRoot = certify('Root', { key: root.key });
-  for (const [index, [files, ...expected]] of (
-    [
-      [[fileOf(renewed), fileOf(sameRoot)], renewed, root],
-      [[fileOf(successor)], issuing, root],
-      [[{ ...fileOf(successor), key }], successor, root],
-      [[{ ...fileOf(successor), key: sealKey(SECRET, other.key) }], issuing, root],
-      [[record(issuing, moved, other), fileOf(other), fileOf(moved)], moved, other],
-      [[record(other, moved, other), fileOf(other), fileOf(moved)], issuing, root],
-      [[record(issuing, moved, other), fileOf(moved)], issuing, root],
-      [[record(issuing, renewed, sameRoot), fileOf(renewed)], issuing, root],
-    ] as const
-  ).entries()) {
+  const cases = [
+    [[fileOf(renewed), fileOf(sameRoot)], renewed, root],
+    [[fileOf(successor)], issuing, root],
+    [[{ ...fileOf(successor), key }], successor, root],
+    [[{ ...fileOf(successor), key: sealKey(SECRET, other.key) }], issuing, root],
+    [[record(issuing, moved, other), fileOf(other), fileOf(moved)], moved, other],
+    [[record(other, moved, other), fileOf(other), fileOf(moved)], issuing, root],
+    [[record(issuing, moved, other), fileOf(moved)], issuing, root],
+    [[record(issuing, renewed, sameRoot), fileOf(renewed)], issuing, root],
+  ] as const;
+  for (const [index, [files, ...expected]] of cases.entries()) {
     const { issuer, parents } = ca.with(...files).files;
-    const serials = [issuer.certificate, ...parents].map(({ serial }) => serial);
     assert.equal(
-      serials,
-      certificates(...expected).map(({ serial }) => serial),
+      ids([issuer.certificate, ...parents]),
+      ids(certificates(...expected)),
       `case ${index}`,
     );
   }

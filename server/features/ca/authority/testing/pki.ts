@@ -119,6 +119,12 @@ export class CaInMemory {
 
 export const caOf = (...chain: readonly Issuer[]): CaInMemory => new CaInMemory(chain);
 
+/** A new CA under a new root. */
+export function under(rootTerms: Terms, terms: Terms = {}): CaInMemory {
+  const by = certify('Root', rootTerms);
+  return caOf(certify('CA', { by, ...terms }), by);
+}
+
 export const ACCEPTED = /^accepted$/;
 
 /** Each action must throw a CaError with a matching message, or succeed if that is ACCEPTED. */
