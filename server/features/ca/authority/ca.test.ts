@@ -31,6 +31,7 @@ import type { CertificateAuthority } from './ca.ts';
 import { type AuthorityConfig, CaError } from './config.ts';
 import { planIntermediate, planRoot } from './profile.ts';
 import { openCa } from './testing/open-ca.ts';
+import { SECRET } from './testing/pki.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 let seed = 1;
@@ -398,6 +399,17 @@ test('the configured URLs appear in the leaf', () => {
     leaf.infoAccess ?? '',
     /OCSP - URI:http:\/\/ca\.test\/ocsp\nCA Issuers - URI:http:\/\/ca\.test\/ca\.der/,
   );
+});
+
+test("the root file cannot stand in for the key's own certificate", () => {
+  const files = { key: key.toPem(), cert: rootPem(otherKey), root: rootPem(key) };
+  refuses(stored(files), /no certificate in .*ca\.pem matches/);
+});
+
+test('a key in a file seeds the serial numbers itself, whatever the cluster secret', () => {
+  const config = configure();
+  const { serialFingerprint } = openCa(config, { ...caContext, secret: SECRET });
+  assert.is(openCa(config, caContext).serialFingerprint, serialFingerprint);
 });
 
 test.run();

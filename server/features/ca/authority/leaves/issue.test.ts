@@ -342,4 +342,9 @@ test("notAfter may use all of the leeway, but must be after the issuer's start",
   refused(await issueLeafAsync(ca, early), 'serverInternal', /not valid until/);
 });
 
+test('every release derives the same serial number from the same inputs', () => {
+  const serial = leafSerial(filled(32), 'order', filled(4));
+  assert.is(serialText(serial), '6dd632b6e454afbaca815d918d73a41a');
+});
+
 test.run();
