@@ -31,6 +31,7 @@ import type { CertificateAuthority } from './ca.ts';
 import { type AuthorityConfig, CaError } from './config.ts';
 import { planIntermediate, planRoot } from './profile.ts';
 import { openCa } from './testing/open-ca.ts';
+import { SECRET } from './testing/pki.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 let seed = 1;
@@ -114,11 +115,15 @@ function issue(ca: CertificateAuthority): X509Certificate {
 test('a key without a certificate is refused, and both files are named', () => {
   const config = stored({ key: key.toPem() });
   refuses(config, /key_file .*ca-key\.pem exists but cert_file .*ca\.pem is missing; restore/);
+  refuses(config, /move the key away/);
 });
 
 test('a certificate without a key is refused, and both files are named', () => {
   const config = stored({ cert: rootPem(key) });
-  refuses(config, /cert_file .*ca\.pem exists but key_file .*ca-key\.pem is missing; restore/);
+  refuses(
+    config,
+    /cert_file .*ca\.pem exists but key_file .*ca-key\.pem is missing; restore the key/,
+  );
 });
 
 const DAMAGED: readonly [what: string, files: Parameters<typeof stored>[0], pattern: RegExp][] = [
@@ -394,6 +399,17 @@ test('the configured URLs appear in the leaf', () => {
     leaf.infoAccess ?? '',
     /OCSP - URI:http:\/\/ca\.test\/ocsp\nCA Issuers - URI:http:\/\/ca\.test\/ca\.der/,
   );
+});
+
+test("the root file cannot stand in for the key's own certificate", () => {
+  const files = { key: key.toPem(), cert: rootPem(otherKey), root: rootPem(key) };
+  refuses(stored(files), /no certificate in .*ca\.pem matches/);
+});
+
+test('a key in a file seeds the serial numbers itself, whatever the cluster secret', () => {
+  const config = configure();
+  const { serialFingerprint } = openCa(config, { ...caContext, secret: SECRET });
+  assert.is(openCa(config, caContext).serialFingerprint, serialFingerprint);
 });
 
 test.run();
