@@ -212,6 +212,18 @@ test('limiting an operator to an empty list of CAs does not make them unrestrict
   }
 });
 
+test('a fingerprint is accepted as OpenSSL prints it, and a malformed one is rejected', async () => {
+  const path = `/admin/operators/${encodeURIComponent('the auditor')}`;
+  for (const [certificate, expected] of [
+    [`sha256 Fingerprint=${'AB:'.repeat(31)}AB`, /"hasCertificate":true/],
+    ['ab'.repeat(31), /invalid SHA-256/],
+    ['', /"hasCertificate":false/],
+  ] as const) {
+    const reply = await send(a, 'PUT', path, bearer(tokens.get('administrator')!), { certificate });
+    assert.match(JSON.stringify(reply.body), expected);
+  }
+});
+
 test('a session works on every node, but not cross-site, and ends with its operator', async () => {
   const token = await create('jane', 'ca_ra');
   const { body, cookie } = await send(a, 'POST', '/admin/session', { Origin: a.url }, { token });

@@ -44,6 +44,7 @@ test('errors are reported before the server is contacted, or come with a fix', a
     ],
     [['operator', 'create', 'x', '--role', 'admin'], 2, /did you mean "administrator"/],
     [['operator', 'role', 'x', '--role', 'admin'], 2, /did you mean "administrator"/],
+    [['operator', 'token', 'x', '--days', '1', '--remove-certificate'], 2, /only to a new token/],
     [['operator', 'role', 'x'], 2, /--role must be one of/],
     [['operator', 'create', 'x', '--ca', 'lab'], 1, /unknown CA "lab"; use one of: default/],
     [['operator', 'create', ' x'], 1, /invalid operator name; use 1 to 64 printable/],

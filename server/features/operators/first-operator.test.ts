@@ -1,17 +1,22 @@
 // A new server gets its first operator through a link printed on the terminal, or a client
 // certificate. Neither is offered once an operator exists.
 
-import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { hash, X509Certificate } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { done } from '../../../core/runtime/result.ts';
+import { toPem } from '../../../io/pki/pem.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { unsyncedAfter } from '../../../io/testing/unsynced.ts';
 import type { Config } from '../../config/config.ts';
+import type { OperatorSide } from '../../node/engine.ts';
 import { readConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
+import { root } from '../acme/validate/testing/device.ts';
 import { operatorIssuer } from '../own-tls/operator-certificate.ts';
+import { FirstLogin } from './first-login.ts';
 import { welcomeFirstOperator } from './first-operator.ts';
 
 let directory = '';
@@ -49,6 +54,7 @@ test('the link is shown only on a terminal, on a node that has the data, until a
       await welcome(member, '[admin]\nlisten_addr = "0.0.0.0:9000"\n'),
       /https:.*:9000\//,
     );
+    assert.match(await welcome(member, '[admin]\nlisten_addr = "[::1]:9"\n'), 'http://[::1]:9/');
     assert.is(await welcome(member, '', false), '', 'nobody looks at it');
     assert.is(await welcome(member, '[log]\nformat = "json"\n'), '');
     const peers = '[admin]\nlisten_addr = "0.0.0.0:1"\n[gossip]\npeers = ["http://10.0.0.2:1"]\n';
@@ -99,6 +105,48 @@ test("the first administrator's certificate is written once, and authenticates t
     assert.not.ok(existsSync(`${cert}.new`));
   } finally {
     await member.close();
+  }
+});
+
+test('the certificate is kept, recorded and reported only if its operator is created', async () => {
+  const { der } = root();
+  const pem = toPem('CERTIFICATE', der);
+  const [written, failed] = ['has a certificate', 'has no certificate'];
+  for (const [existing, isCreated, steps, files] of [
+    [undefined, true, ['create issued', 'record', written], ['cert.pem', 'key.pem']],
+    [undefined, false, ['create issued'], []],
+    [pem, true, [`create ${hash('sha256', der, 'base64url')}`, written], ['cert.pem']],
+    [pem, false, [`create ${hash('sha256', der, 'base64url')}`], ['cert.pem']],
+    ['not PEM', true, [failed], ['cert.pem']],
+  ] as const) {
+    const home = tempDir();
+    if (existing !== undefined) writeFileSync(join(home, 'cert.pem'), existing);
+    const seen: string[] = [];
+    const command = async ({ certificate }: { certificate?: string }) => {
+      if (certificate === undefined) return done({ access: 'allowed' });
+      seen.push(`create ${certificate}`);
+      return isCreated ? done({}) : undefined;
+    };
+    const paths = ['cert', 'key'].map(
+      (name) => `bootstrap_operator_${name}_file = "${home}/${name}.pem"`,
+    );
+    await welcomeFirstOperator({
+      config: configOf(`[admin]\n${paths.join('\n')}`),
+      engine: {
+        operator: () => ({ command }) as unknown as OperatorSide,
+        unreadyReason: undefined,
+      },
+      issue: () => ({
+        cert: pem,
+        key: '',
+        fingerprint: 'issued',
+        record: () => seen.push('record'),
+      }),
+      report: ({ name }) => seen.push(name.replace(/.*administrator /, '')),
+      first: new FirstLogin(),
+      print: undefined,
+    });
+    assert.equal([seen, readdirSync(home).sort()], [steps, files]);
   }
 });
 

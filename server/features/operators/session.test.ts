@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { CLOCK_GRACE_MS } from '../../../core/lib/time.ts';
 import { openSession, sealSession, stateOf } from './session.ts';
 
 const KEY = new Uint8Array(32).fill(7);
@@ -34,7 +35,7 @@ test('an idle session locks and then expires, and an active one expires after a 
     return stateOf({ ...SESSION, usedMs: nowMs - idleMs }, TIMES, nowMs);
   };
   assert.equal(
-    [at(MINUTE), at(2 * MINUTE), at(15 * MINUTE), at(60 * MINUTE)],
+    [at(1.5 * MINUTE - 1), at(1.5 * MINUTE), at(15 * MINUTE), at(60 * MINUTE)],
     ['good', 'aged', 'locked', 'over'],
   );
   assert.is(at(0, 24 * 60 * MINUTE), 'over');
@@ -42,13 +43,21 @@ test('an idle session locks and then expires, and an active one expires after a 
 });
 
 test('a session from a clock that was far ahead is over', () => {
-  assert.is(stateOf(SESSION, TIMES, SESSION.usedMs - 10 * MINUTE), 'good');
-  assert.is(stateOf(SESSION, TIMES, SESSION.usedMs - 61 * MINUTE), 'over');
+  assert.is(stateOf(SESSION, TIMES, SESSION.usedMs - CLOCK_GRACE_MS), 'good');
+  assert.is(stateOf(SESSION, TIMES, SESSION.usedMs - CLOCK_GRACE_MS - 1), 'over');
 });
 
 test('a session ends after a day, even if the last logout is dated in the future', () => {
   const usedMs = SESSION.loginMs + 24 * 60 * MINUTE;
   assert.is(stateOf({ ...SESSION, sinceMs: 2 ** 40, usedMs }, TIMES, usedMs), 'over');
+});
+
+test('a cookie of more than 512 characters is not read', () => {
+  const shortest = sealSession(KEY, { ...SESSION, mark: '' }).length;
+  const opens = (length: number): boolean =>
+    openSession(KEY, sealSession(KEY, { ...SESSION, mark: 'm'.repeat(length - shortest) })) !==
+    undefined;
+  assert.equal([512, 513].map(opens), [true, false]);
 });
 
 test.run();
