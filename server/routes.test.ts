@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { openApi } from './api/openapi.ts';
 import { createRouter } from './api/router.ts';
-import { download, flag, type Returns } from './api/schema.ts';
+import { download, flag, object, type Returns } from './api/schema.ts';
 import { DOCUMENT, type Loose } from './api/testing/api-client.ts';
 import { ROUTES } from './routes.ts';
 
@@ -34,9 +34,13 @@ test('the OpenAPI document has every route with its role and path parameters', (
     paths: { [path: string]: { [method: string]: { [member: string]: unknown } } };
   };
   const ids = new Set<unknown>();
-  for (const { method, path, minRole, query } of ROUTES) {
+  for (const { method, path, minRole, isByCa, query } of ROUTES) {
     const operation = paths[path]![method.toLowerCase()]!;
     assert.is(operation['x-least-role'], minRole);
+    const [access, isOpen] = [String(operation['description']), minRole === 'nobody'];
+    assert.match(access, isOpen ? 'No authentication' : minRole);
+    assert.is(access.includes('restricted'), isByCa === true);
+    assert.is((operation['security'] as object[]).length === 0, isOpen);
     ids.add(operation['operationId']);
     const names = (operation['parameters'] as { name: string }[]).map(({ name }) => name);
     const inPath = [...path.matchAll(/\{(\w+)\}/g)].map((match) => match[1]!);
@@ -68,6 +72,14 @@ test('a route can return JSON, a download, or either', () => {
     description: 'A flag. Rows.',
     content: { 'application/json': { schema: json }, ...content },
   });
+});
+
+test('two different schemas cannot have the same title', () => {
+  const routes = ['One.', 'Two.'].map((text) => ({
+    ...ROUTES[0]!,
+    returns: object('A', text, {}),
+  }));
+  assert.throws(() => openApi(routes), /title A must be unique/);
 });
 
 test.run();

@@ -6,6 +6,7 @@ import type { Report } from '../../core/lib/event.ts';
 import type { Role } from '../../core/lib/role.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { LogFields } from '../../io/log.ts';
+import { withFakeTimers } from '../../io/testing/fake-timers.ts';
 import { UI } from '../console/paths.ts';
 import { newToken } from '../features/operators/token.ts';
 import type { Member } from '../testing/member.ts';
@@ -62,6 +63,30 @@ test('a caller that keeps trying for a day causes about thirty lines, even at a 
     assert.is(total, count);
   }
 });
+
+test('a timer logs the summaries, and runs only while there are callers to track', () =>
+  withFakeTimers(async (timers) => {
+    const { refusals, lines, clock } = open();
+    const add = () => refusals.add({ caller: JANE, route: REVOKE });
+    const after = (minutes: number): number[] => {
+      clock.nowMs += minutes * MINUTE_MS;
+      timers.fire(MINUTE_MS);
+      return [lines.length, timers.pending];
+    };
+    add();
+    add();
+    assert.equal(
+      [after(1), after(120)],
+      [
+        [2, 1],
+        [2, 0],
+      ],
+    );
+    add();
+    assert.is(timers.pending, 1);
+    refusals.close();
+    assert.is(timers.pending, 0);
+  }));
 
 test('memory stays bounded, however many callers are rejected', () => {
   const { refusals, lines } = open();

@@ -3,9 +3,11 @@
 import { X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { StoreError } from '../../io/store/store.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
+import { found, parseTimeParameter } from './search.ts';
 
 const directory = tempDir();
 let node: Member;
@@ -105,6 +107,27 @@ test('an invalid search is rejected with a suggested fix', async () => {
     const reply = await get(path);
     assert.is(reply.status, status, path);
     assert.match(reply.body['fix'], fix, path);
+  }
+});
+
+test('dates start in 1970, and must exist', () => {
+  assert.is(parseTimeParameter('since', '1970-01-01'), 0);
+  for (const text of ['1969-12-31T23:59:59.999Z', '2027-02-30', '2027-01-31T12:00'])
+    assert.throws(() => parseTimeParameter('since', text), /not a valid date/, text);
+});
+
+test('a database error gets the fix for its kind, and any other error propagates', async () => {
+  for (const [error, expected] of [
+    [new StoreError('indexing'), /^unavailable .*by serial/],
+    [new StoreError('overloaded'), /^unavailable retry in a moment/],
+    [new StoreError('failed'), /^unavailable check/],
+    [new Error('bug'), /^Error: bug/],
+  ] as const) {
+    const result = found(Promise.reject(error));
+    assert.match(
+      await result.then((it) => (it.ok ? '' : `${it.code} ${it.fix}`), String),
+      expected,
+    );
   }
 });
 

@@ -39,6 +39,10 @@ test('a body that does not match its shape is rejected, and the error names the 
     [{ serial: 'a', force: 'yes' }, '"force" must be true or false'],
     [{ serial: 'a', names: 'a' }, '"names" must be an array of strings'],
     [{ serial: 'a', names: ['a', 'b', 'c'] }, '"names" must have at most 2 items'],
+    [
+      { serial: 'a', names: ['a'.repeat(4_097)] },
+      '"names" has an item longer than 4096 characters',
+    ],
   ];
   for (const [body, message] of wrong)
     assert.is(
@@ -72,6 +76,11 @@ test('query strings are converted to the types of the shape', () => {
   };
   assert.is(refused('serial=a&limit=three'), '"limit" must be an integer');
   assert.is(refused('serial=a&force=1'), '"force" must be true or false');
+  assert.is(refused('serial=a&serial=b'), 'duplicate query parameter "serial"');
+  assert.equal(readQuery(SHAPE, new URLSearchParams('serial=&force=false&limit=')), {
+    serial: '',
+    force: false,
+  });
   assert.is(refused('serial=a&page=1'), 'unknown query parameter "page"');
 });
 
@@ -91,6 +100,13 @@ test('the output matches the shape for any input', () => {
     }),
     { numRuns: 500 },
   );
+});
+
+test('a value at a limit is accepted', () => {
+  for (const limit of [1, 9]) {
+    const body = { serial: 'abcd', limit, force: false, names: ['a', 'a'.repeat(4_096)] };
+    assert.equal(readBody(SHAPE, body), body);
+  }
 });
 
 test.run();
