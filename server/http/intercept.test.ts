@@ -7,6 +7,7 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runs } from '../../core/testing/property-runs.ts';
+import { CLOSE_IDLE } from '../../io/http/listen.ts';
 import { withEntryCount } from '../../io/testing/budget.ts';
 import { withFakeTimers } from '../../io/testing/fake-timers.ts';
 import { SILENT_LOG } from '../../io/testing/logs.ts';
@@ -71,5 +72,41 @@ test('however connections begin and end, none stays held, and no timer or listen
     });
     fc.assert(property, runs(50));
   }));
+
+/** A port without a certificate, with one new connection. */
+function connected() {
+  const server = Object.assign(
+    new EventEmitter().on('connection', () => {}),
+    { closeAllConnections() {} },
+  );
+  acceptTlsOnSamePort(server as unknown as Server, () => undefined, SILENT_LOG);
+  const socket = new FakeSocket();
+  server.emit('connection', socket);
+  return { server, socket };
+}
+
+test('a TLS connection is closed while there is no certificate', () => {
+  const { socket } = connected();
+  socket.emit('readable');
+  assert.ok(socket.isOpen, 'an event without bytes must decide nothing');
+  EVENTS.TLS(socket);
+  assert.not.ok(socket.isOpen);
+});
+
+test('a silent connection is idle after one second', () => {
+  const { now } = performance;
+  try {
+    performance.now = () => 0;
+    const { server, socket } = connected();
+    const isOpenAt = (ms: number): boolean => {
+      performance.now = () => ms;
+      server.emit(CLOSE_IDLE);
+      return socket.isOpen;
+    };
+    assert.equal([999, 1_000].map(isOpenAt), [true, false]);
+  } finally {
+    performance.now = now;
+  }
+});
 
 test.run();

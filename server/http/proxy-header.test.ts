@@ -89,6 +89,7 @@ test('a malformed header is invalid, and a request is no header', () => {
   for (const header of [...texts.map(v1), v2('31 11 0000'), v2('21 11 0004 c0000201')]) {
     assert.is(parseProxyHeader(header), 'invalid');
   }
+  assert.is(parseProxyHeader(Buffer.from('PROXY '.padEnd(107))), 'invalid');
   for (const start of ['POST', '\x16', '\r\nGET']) {
     assert.is(parseProxyHeader(Buffer.from(start)), 'absent');
   }
