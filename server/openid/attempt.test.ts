@@ -18,4 +18,14 @@ test('an attempt expires, and neither a later time nor another key yields its st
   assert.is(new Set([attempt.state, attempt.nonce, attempt.verifier]).size, 3);
 });
 
+test('a page to return to is dropped if it would not fit in a cookie', () => {
+  const kept = (length: number): number => newAttempt(KEY, 'a'.repeat(length), 0).back.length;
+  assert.equal([2_000, 2_001].map(kept), [2_000, 0]);
+});
+
+test('the cookie is deleted without an attempt, and is Secure only if it can be', () => {
+  assert.match(setCookie(COOKIE), /^login=; Max-Age=0;.*Lax$/);
+  assert.match(setCookie({ ...COOKIE, isSecure: true }), /; Secure$/);
+});
+
 test.run();

@@ -9,4 +9,8 @@ test('an error that repeats the client secret is logged without it', () => {
   assert.not.match(error, 'hunter2');
 });
 
+test('a 401 without an OAuth error code is blamed on the client settings', () => {
+  assert.match(explain({ status: 401 }, { clientSecret: 'hunter2' }).fix, 'client_secret');
+});
+
 test.run();

@@ -3,6 +3,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { fromBase64Url, toBase64Url, toHex } from '../../../core/lib/bytes.ts';
+import { integer, sequence, TAG } from '../../pki/der.ts';
+import { DerReader } from '../../pki/der-reader.ts';
 import { readDescriptor } from './descriptor.ts';
 import {
   makeNodeKeys,
@@ -31,6 +33,15 @@ test('each corrupt metadata entry is reported with a remedy', () => {
       );
     }
   }
+});
+
+test('a missing or malformed entry is named as such', () => {
+  const broken = storedMetadata().set('node-key/kem', 'x');
+  assert.throws(() => readNodeKeys(broken, SECRET), /kem".* it is malformed/);
+  broken.delete('node-key/kem');
+  assert.throws(() => readNodeKeys(broken, SECRET), /kem".* it is missing/);
+  broken.set('node-key/descriptor', '{}');
+  assert.throws(() => readNodeKeys(broken, SECRET), /descriptor".* not a node ID/);
 });
 
 test('keys do not open under another cluster secret, and the error says so', () => {
@@ -128,6 +139,41 @@ test('a descriptor in which anything is changed is refused with a reason', () =>
     const found = readDescriptor(json);
     assert.match('error' in found ? found.error : 'accepted', reason);
   }
+});
+
+test('a descriptor is accepted up to each limit', () => {
+  const url = 'http://a/'.padEnd(512, 'a');
+  const lastMs = Date.UTC(9999, 11, 31, 23, 59, 59);
+  for (const madeMs of [0, lastMs]) assert.is(makeNodeKeys(url, madeMs).descriptor.madeMs, madeMs);
+  const der = fromBase64Url(KEYS.descriptor.certificate)!;
+  const extended = sequence(new DerReader(der, '').next(TAG.sequence, '').content, integer(0));
+  for (const [change, reason] of [
+    [{ url: `${url}a` }, /"url" is not/],
+    [{ madeMs: -1000 }, /"madeMs" is not/],
+    [{ madeMs: lastMs + 1000 }, /"madeMs" is not/],
+    [{ certificate: 'A'.repeat(2_048) }, /cannot be parsed/],
+    [{ certificate: 'A'.repeat(2_052) }, /not a certificate in base64url/],
+    [{ certificate: toBase64Url(extended) }, /cannot be parsed/],
+  ] as const) {
+    const found = readDescriptor({ ...KEYS.descriptor, ...change });
+    assert.match('error' in found ? found.error : 'accepted', reason);
+  }
+});
+
+test('stored keys are refused if they do not fit the descriptor', () => {
+  const [seed] = KEYS.kemSeeds;
+  for (const [change, reason] of [
+    [{ kemSeeds: [seed!, seed!, seed!] }, /kem".* length is wrong/],
+    [{ kemSeeds: OTHER.kemSeeds }, /kem".* does not match/],
+    [{ signing: OTHER.signing }, /signing".* does not match/],
+  ] as const) {
+    const metadata = nodeKeyMetadata({ ...KEYS, ...change }, SECRET);
+    assert.throws(() => readNodeKeys(metadata, SECRET), reason);
+  }
+});
+
+test('keys are not wrapped under a secret of the wrong length', () => {
+  assert.throws(() => nodeKeyMetadata(KEYS, SECRET.subarray(1)), /32 bytes/);
 });
 
 test('a certificate with any byte changed is rejected', () => {
