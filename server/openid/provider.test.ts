@@ -4,7 +4,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { hostTls } from '../../io/pki/client-tls.ts';
 import { FaultyProvider } from '../../tools/rig/faulty-provider.ts';
-import { CLIENT_ID, CLIENT_SECRET } from '../features/oidc/testing/settings.ts';
 import { newAttempt } from './attempt.ts';
 import { authorizationUrl, discover, redeemCode } from './provider.ts';
 
@@ -15,7 +14,7 @@ test('UserInfo is optional, and only a provider that offers nothing but HMAC is 
   const provider = new FaultyProvider();
   await provider.start();
   const registration = {
-    ...{ issuer: provider.issuer, clientId: CLIENT_ID, clientSecret: CLIENT_SECRET },
+    ...{ issuer: provider.issuer, clientId: 'akamu', clientSecret: 'hunter2' },
     ...({ clientAuthMethod: 'client_secret_post', proxy: undefined } as const),
   };
   const discoverWith = (metadata: object) => {

@@ -1,4 +1,4 @@
-// The limit on logins in progress. They wait for their TLS settings, and never reach a provider.
+// Logins that this node refuses, whatever the provider says.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -8,10 +8,12 @@ import { newAttempt } from '../../openid/attempt.ts';
 import { readConfig } from '../../testing/config.ts';
 import type { SignOnRequest } from '../operators/single-sign-on.ts';
 import { CALLBACK_PATH, OIDC_LOGIN, START_PATH } from './login.ts';
+import { CONSOLE, logIn, withProvider } from './testing/logins.ts';
 import { oidcSettings } from './testing/settings.ts';
 
 const KEY = new Uint8Array(32);
 
+// These logins wait for their TLS settings, and never reach a provider.
 test('after any failed logins, all 64 slots are free again', async () => {
   const loaded = readConfig(oidcSettings('https://127.0.0.1:1', 'https://ca.test'), 'akamu.toml');
   assert.ok(loaded.ok);
@@ -43,5 +45,22 @@ test('after any failed logins, all 64 slots are free again', async () => {
     3,
   );
 });
+
+test('a callback is refused without its cookie, without TLS, and on a node that has stopped', () =>
+  withProvider(async (node) => {
+    const uninvited = await fetch(node.url + CALLBACK_PATH);
+    assert.match(await uninvited.text(), 'did not start in this browser');
+    const loaded = readConfig(oidcSettings('https://127.0.0.1:1', CONSOLE), 'akamu.toml');
+    const remote = await OIDC_LOGIN.serve(CALLBACK_PATH, {
+      message: fakeRequest({ socket: { remoteAddress: '192.0.2.1' } }),
+      server: { config: () => loaded.ok && loaded.config },
+      authentication: { reportFailure() {} },
+    } as unknown as SignOnRequest);
+    assert.match(String(remote?.body), 'must use HTTPS');
+    await node.engine.close();
+    const login = await logIn(node);
+    assert.equal([login.status, login.headers.getSetCookie()], [503, []]);
+    assert.match(await login.text(), 'not ready: stopping');
+  }));
 
 test.run();

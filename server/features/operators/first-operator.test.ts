@@ -17,7 +17,7 @@ import { Member } from '../../testing/member.ts';
 import { root } from '../acme/validate/testing/device.ts';
 import { operatorIssuer } from '../own-tls/operator-certificate.ts';
 import { FirstLogin } from './first-login.ts';
-import { welcomeFirstOperator } from './first-operator.ts';
+import { type FirstOperatorOptions, welcomeFirstOperator } from './first-operator.ts';
 
 let directory = '';
 test.before.each(() => {
@@ -148,6 +148,25 @@ test('the certificate is kept, recorded and reported only if its operator is cre
     });
     assert.equal([seen, readdirSync(home).sort()], [steps, files]);
   }
+});
+
+test('the node is asked for its operators only once it is ready', async () => {
+  const reasons = ['joining', undefined];
+  let printed = '';
+  const command = async () => done({ access: reasons.length === 0 ? 'allowed' : 'unknown' });
+  const engine = {
+    operator: () => ({ command }),
+    get unreadyReason() {
+      return reasons.shift();
+    },
+  };
+  const print = (text: string) => (printed += text);
+  const options = { config: configOf(''), engine, first: new FirstLogin(), print };
+  // Its timer does not keep the process alive.
+  const alive = setInterval(() => {}, 1_000);
+  await welcomeFirstOperator(options as unknown as FirstOperatorOptions);
+  clearInterval(alive);
+  assert.match(printed, '#first=');
 });
 
 test.run();
