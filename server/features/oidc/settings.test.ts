@@ -3,9 +3,11 @@ import * as assert from 'uvu/assert';
 import { effectiveConfig } from '../../config/effective.ts';
 import { renderErrors } from '../../config/error.ts';
 import { collectWarnings } from '../../config/warnings.ts';
+import { codesOf } from '../../testing/checks.ts';
 import { readConfig } from '../../testing/config.ts';
 import { joinedConfig } from '../cluster/joined-config.ts';
 import { sharedSettings } from '../cluster/shared-settings.ts';
+import { OIDC_CHECKS } from './checks.ts';
 import type {} from './settings.ts';
 import { CLIENT_SECRET, oidcSettings } from './testing/settings.ts';
 
@@ -43,6 +45,10 @@ test('a joining node gets the whole section', () => {
   const text = joinedConfig({ ...sharedSettings(first.config), urls: [route.url] }, route);
   const joined = readConfig(text, 'joined');
   assert.equal(joined.ok && joined.config.oidc, first.config.oidc);
+});
+
+test('without the section, the provider is not checked', async () => {
+  assert.equal(await codesOf(OIDC_CHECKS, { config: {} }), []);
 });
 
 test.run();

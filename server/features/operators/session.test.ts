@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { CLOCK_GRACE_MS } from '../../../core/lib/time.ts';
+import { readConfig } from '../../testing/config.ts';
 import { openSession, sealSession, stateOf } from './session.ts';
 
 const KEY = new Uint8Array(32).fill(7);
@@ -58,6 +59,12 @@ test('a cookie of more than 512 characters is not read', () => {
     openSession(KEY, sealSession(KEY, { ...SESSION, mark: 'm'.repeat(length - shortest) })) !==
     undefined;
   assert.equal([512, 513].map(opens), [true, false]);
+});
+
+test('the settings must let a session lock before it expires', () => {
+  const isValid = (lockSecs: number): boolean =>
+    readConfig(`[admin]\nsession_ttl_secs = 60\nsession_lock_secs = ${lockSecs}`, 'akamu.toml').ok;
+  assert.equal([59, 60].map(isValid), [true, false]);
 });
 
 test.run();
