@@ -244,7 +244,7 @@ async function applyPlan(
     writeNode(plan, former, values.has('force'), progress),
   );
   await noteRestoredBackup(plan, restored.files).catch((error: unknown) => {
-    warnings.push(withContext('akamu status will not know of this backup', explainError(error)));
+    warnings.push(withContext('cannot note this backup for akamu status', explainError(error)));
   });
   show(values, context, restored, ({ records, files, before }) => {
     const lines = [`restored ${records} records to ${databaseLocation(database)}`];
