@@ -161,4 +161,27 @@ test('the cache holds exactly the latest 16 MiB, even of responses that were sig
   await fc.assert(property, { examples: [[example]], ...runs(2) });
 });
 
+test('a request may name 16 certificates', async () => {
+  const answerTo = (count: number) =>
+    responsesOf(CA, {}).answer(requestFor(CA, Array(count).fill(1)));
+  assert.equal([typeof (await answerTo(16)), await answerTo(17)], ['object', 'unauthorized']);
+});
+
+test('a responder is used for exactly its week, even if the clock goes back', async () => {
+  const weekMs = Math.ceil(NOW_MS / (7 * DAY_MS)) * 7 * DAY_MS;
+  const body = GOOD.replace(formatTime(NOW_MS + DAY_MS), formatTime(weekMs + DAY_MS));
+  const answer: OcspOptions['answer'] = (_, answered) => {
+    answered({ status: 200, headers: [], body, route: 'status' });
+    return () => {};
+  };
+  let nowMs = 0;
+  const create = () => responsesOf(CA, { answer, nowMs: () => nowMs });
+  const running = create();
+  for (const [serial, offsetMs] of [-1, 0, -1].entries()) {
+    nowMs = weekMs + offsetMs;
+    const request = requestFor(CA, [serial + 1]);
+    assert.equal(await running.answer(request), await create().answer(request));
+  }
+});
+
 test.run();

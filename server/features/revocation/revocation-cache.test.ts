@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Selection } from '../../../core/crdt/columns.ts';
 import type { StoredRecord } from '../../../core/crdt/record.ts';
+import { withFakeTimers } from '../../../io/testing/fake-timers.ts';
 import { certificateOf, HOUR, NOW } from '../certificates/queries/testing/databases.ts';
 import { RevocationCache } from './revocation-cache.ts';
 
@@ -131,6 +132,31 @@ test('expired certificates are dropped, and return if the clock was wrong', asyn
   nowMs = NOW;
   await cache.load();
   assert.equal(issuersIn(cache), ['default', 'default', 'other']);
+});
+
+test('a scan that hangs is reported', () =>
+  withFakeTimers(async (timers) => {
+    const cache = new RevocationCache({ select: () => new Promise(() => {}) });
+    const loading = cache.load();
+    timers.fire();
+    await loading;
+    assert.match(cache.failures[0]!.reason, 'not responding');
+  }));
+
+test('entries are dropped once a day, a day after they expire, and without a rescan', async () => {
+  let nowMs = NOW;
+  const database = databaseWith(revoked(1, -1), revoked(2, 0), revoked(3, 1));
+  const cache = new RevocationCache(database, () => nowMs);
+  for (const [afterMs, expected] of [
+    [0, ['default', 'default', 'default']],
+    [24 * HOUR - 1, ['default', 'default', 'default']],
+    [24 * HOUR, ['', '', 'default']],
+    [0, ['', '', 'default']],
+  ] as const) {
+    nowMs = NOW + afterMs;
+    await cache.load();
+    assert.equal(issuersIn(cache), expected);
+  }
 });
 
 test.run();

@@ -20,7 +20,7 @@ import {
 } from '../../certificates/queries/testing/databases.ts';
 import { coverageCheck } from './check.ts';
 import { ImportChecksum } from './checksum.ts';
-import { CoverageSearch } from './queries.ts';
+import { CoverageSearch, findRevokedSerials } from './queries.ts';
 
 const search = new CoverageSearch();
 const check = coverageCheck(new ImportChecksum());
@@ -93,6 +93,42 @@ onEachDatabase('coverage check', {
     await database.write(certificateOf(1, { ...IMPORTED, to: 5 }));
     assert.is(await countAt(database, 6), 0);
     assert.is(await countAt(database, 0), 1);
+  },
+
+  'a list of exactly one page has no next one, and a stopped node shows the gaps': async (
+    database,
+  ) => {
+    const { node, reader } = database;
+    const cas = authorities as unknown as Authorities;
+    const records = [1, 2].map((seq) => certificateOf(seq, { ...IMPORTED, to: 5 }));
+    await database.write(...records);
+    const nextAt = async (limit: number) =>
+      (await search.find(node, reader, cas, { limit }, NOW)).next;
+    assert.equal([typeof (await nextAt(1)), await nextAt(2)], ['string', null]);
+    const gaps = await search.gaps('stopped', reader, cas, [records[0]!.id]);
+    assert.equal([...gaps.keys()], [records[0]!.id]);
+  },
+
+  'a database that cannot be searched has no finding': async ({ node }) => {
+    assert.equal(await runChecks([check], { node, authorities }), []);
+  },
+
+  'a revoked serial number is listed unless its certificate shows the revocation': async (
+    database,
+  ) => {
+    const fields = { entries: ['default 1000 4'], added: NOW };
+    const [shown, lost] = [1, 2].map((seq) =>
+      certificateOf(seq, { ...IMPORTED, to: 5, isRevoked: true }),
+    );
+    const entries = [shown!, lost!].map(({ id, dot }) => {
+      return { kind: 'revoked-serial', id, dot: { ...dot, origin: 'n.2' }, fields };
+    });
+    await database.write(shown!, ...entries);
+    const { items } = await findRevokedSerials(database.reader, new Map(), { limit: 9 });
+    assert.equal(
+      items.map(({ serial }) => serial),
+      [lost!.id],
+    );
   },
 
   'new evidence ends the finding at the next run': async (database) => {

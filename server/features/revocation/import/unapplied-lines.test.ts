@@ -12,7 +12,7 @@ import {
   onEachDatabase,
 } from '../../certificates/queries/testing/databases.ts';
 import { ImportChecksum } from './checksum.ts';
-import { indexCheck } from './unapplied-lines.ts';
+import { findUnappliedLines, indexCheck } from './unapplied-lines.ts';
 
 const check = indexCheck(new ImportChecksum());
 const IMPORTED = { names: ['a'], from: -1, to: 5, account: 'imported' };
@@ -48,6 +48,17 @@ onEachDatabase('unapplied lines', {
     const reader = counting(database.reader);
     assert.is(await detailAt({ ...database, reader }, 5), '');
     assert.is(reader.queries, 0);
+  },
+
+  'an expired line is not listed': async (database) => {
+    await database.write(lineOf({}));
+    const countAt = async (nowMs: number) =>
+      (await findUnappliedLines(database.reader, new Map(), { limit: 9 }, nowMs)).items.length;
+    assert.equal([await countAt(NOW + 5 * HOUR - 1), await countAt(NOW + 5 * HOUR)], [1, 0]);
+  },
+
+  'a database that cannot be searched has no finding': async ({ node }) => {
+    assert.equal(await runChecks([check], { node }), []);
   },
 
   'an import settles a valid line, but a revoked one needs the revocation': async (database) => {

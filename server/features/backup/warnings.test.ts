@@ -1,0 +1,69 @@
+// What `akamu backup` and `akamu restore` say about the things that they leave out.
+
+import { mkdirSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { SCHEMA } from '../../../core/modules.ts';
+import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
+import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import { configAt, enter } from '../../cli/testing/node-directory.ts';
+import { openStore } from '../../node/store.ts';
+import { timeFile } from '../installation/backup-time.ts';
+import { backUp, replacementRefusal } from './backup-file.ts';
+
+const WITH_KEYS = ['--ca-files', 'passphrase'];
+const home = process.cwd();
+
+useCheapPassphrases(test);
+test.after(() => process.chdir(home));
+
+/** Enters the directory of a stopped node with these settings. */
+async function enterNode(settings = ''): Promise<void> {
+  const directory = tempDir();
+  const admin = `[admin]\nlisten_addr = "unix:${directory}/none.sock"\n`;
+  enter(directory, { 'akamu.toml': admin + settings, passphrase: 'twelve chars' });
+  mkdirSync('data/ca', { recursive: true });
+  const store = await openStore(SCHEMA, configAt().database, { mustExist: false });
+  await store.commit(batchOf([sampleRecord('order', 'o1', 1)], [], [['node', 'n']]));
+  await store.close();
+}
+
+async function warningsOf(args: readonly string[], isTerminal = false): Promise<string> {
+  const { code, err } = await runCommand(args, { isTerminal });
+  assert.is(code, 0, err);
+  return err.replace(/\s+/g, ' ');
+}
+
+test('a backup without the keys warns a person, but not a nightly job', async () => {
+  await enterNode();
+  assert.match(await warningsOf(['backup', 'a'], true), 'without --ca-files');
+  assert.is(await warningsOf(['backup', 'b']), '');
+});
+
+test('a backup names the files that it cannot read', async () => {
+  const log = '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"\n';
+  await enterNode(`${log}[attestation]\ntpm_roots = ["absent.pem", "/run/credentials/a"]\n`);
+  const warnings = await warningsOf(['backup', 'a', ...WITH_KEYS]);
+  assert.match(warnings, /absent.pem is not in the backup.*cannot restore the issuance log/);
+  assert.not.match(warnings, 'credentials', 'a systemd credential must not be read');
+});
+
+test('a backup and a restore succeed even if they cannot note their time', async () => {
+  await enterNode();
+  const file = timeFile(configAt(), 'data');
+  mkdirSync(file);
+  assert.match(await warningsOf(['backup', 'a']), 'cannot note this backup');
+  assert.match(await warningsOf(['restore', 'a', '--force']), 'cannot note this backup');
+});
+
+test('a database in memory is not backed up, and none on a server is replaced', async () => {
+  const configOf = (url: string) => ({ url, maxConnections: 1, requireTls: false });
+  const saving = backUp(configOf('sqlite::memory:'), `${tempDir()}/a`, undefined);
+  assert.match(await saving.then(() => 'saved', String), 'cannot back up an in-memory');
+  const refusal = replacementRefusal(configOf('postgres://db.test/akamu'), true);
+  assert.match(refusal?.fix ?? '', 'create an empty one');
+});
+
+test.run();

@@ -1,0 +1,204 @@
+// What the commands that revoke and recall do with each kind of response, and with bad options.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { withStub } from '../../../../io/testing/builtin-stub.ts';
+import { numberedIds } from '../../../../io/testing/parts.ts';
+import type { AdminServer } from '../../../cli/admin-client.ts';
+import type { Context } from '../../../cli/command.ts';
+import { assertRun, BUG, pageOf, testCases } from '../testing/scripted-server.ts';
+import { BATCH } from './recall.ts';
+import { warnOfSameKeys } from './same-key.ts';
+import { MAX_REVOKED, PREVIEW } from './selection.ts';
+
+const BULK = 'cert revoke --ca a --yes';
+const RECALL = 'recall start --ca a --as r --yes';
+const LOST = 'revoke 0a --without-certificate --ca a';
+const REVOKED = { serial: '0a', names: [], reason: 1, revokedMs: 0, changed: true };
+const WITHOUT_CERTIFICATE = { ...REVOKED, withoutCertificate: true };
+const ITEM = { serial: '0a', names: ['a'], matchedName: 'a', state: 'valid', notAfterMs: 0 };
+const LINE = { serial: '0b', subject: '/CN=a', ca: 'a', certificate: 'missing' };
+
+/** A search that finds this many valid certificates. */
+function finding(count: number, more: object = {}, next: string | null = null) {
+  const items = numberedIds(count).map((serial) => ({ ...ITEM, serial, ...more }));
+  const search = ({ state }: { state?: string }) =>
+    state === 'untrusted' ? pageOf() : { items, next };
+  return { 'GET /certs': search };
+}
+
+function recalls(state: object) {
+  const counts = { waiting: 0, replaced: 0, revoked: 0, total: 0 };
+  return { 'GET /recalls': pageOf({ id: 'r', ...counts, ...state }) };
+}
+
+const DEFAULTS = {
+  ...finding(1),
+  'GET /ca': pageOf({ id: 'a' }),
+  'POST /revoke': { ...REVOKED, sameKey: null },
+  'POST /revoke-serial': WITHOUT_CERTIFICATE,
+  'POST /recalls/r': ({ serials }: { serials: string[] }) => ({ current: serials.length }),
+};
+
+for (const line of ['cert revoke --ca a', 'recall start --ca a --as r']) {
+  const yes = `${line} --yes`;
+  const refused = { code: 1, posts: [] };
+  testCases(test, DEFAULTS, {
+    [`${line} needs a valid reason`]: [`${yes} --reason 7`, {}, { code: 2, posts: [] }],
+    [`${line} needs permission`]: [yes, { trial: 403 }, refused],
+    [`${line} needs confirmation`]: [line, {}, refused],
+    [`${line} needs an exact name to be known`]: [
+      `${yes} --exact-name a`,
+      finding(1, { matchedName: undefined }),
+      refused,
+    ],
+    [`${line} warns of people only if it cannot notify them`]: [
+      yes,
+      finding(1, { enrollment: 'e', person: 'p' }),
+      line.startsWith('recall') ? { has: /people hold 1/ } : { hasNot: /hold 1/ },
+    ],
+    [`${line} warns of devices`]: [yes, finding(2, { enrollment: 'e' }), { has: /devices hold 2/ }],
+  });
+}
+
+testCases(test, DEFAULTS, {
+  'a bulk revocation needs a filter': ['cert revoke --yes', {}, { code: 2, posts: [] }],
+  'too many matches revoke nothing': [
+    BULK,
+    finding(MAX_REVOKED, {}, 'more'),
+    { code: 1, has: /narrower filter/, posts: [] },
+  ],
+  'no match is explained, and is valid JSON': [
+    'cert revoke --ca b --json',
+    finding(0),
+    { has: /"revoked": ?\[\].*unknown CA "b".*nothing to revoke/, hasNot: /SERIAL/ },
+  ],
+  'a full preview has each certificate and each failure': [
+    BULK,
+    { ...finding(PREVIEW), 'POST /revoke': 503 },
+    { code: 1, has: new RegExp(`(status 503.*){${PREVIEW}}`), hasNot: /more|"failed"/ },
+  ],
+  'a longer preview counts the rest': [
+    BULK,
+    { ...finding(PREVIEW + 1), 'POST /revoke': 503 },
+    { code: 1, has: /and 1 more.*error: and 1 more/ },
+  ],
+  'a bug is not counted as a failed revocation': [
+    BULK,
+    { 'POST /revoke': BUG },
+    { code: 1, has: /a bug/, hasNot: /1 failed/ },
+  ],
+  'a bulk revocation says that a holder may come back': [
+    BULK,
+    { 'POST /revoke': { ...REVOKED, names: ['printer'], enrollment: 'e' } },
+    { has: /printer: \w/ },
+  ],
+  'a revocation by name points to the lost certificates of this CA': [
+    `${BULK} --name a`,
+    { 'GET /import/lines': pageOf(LINE, { ...LINE, ca: 'b' }, { ...LINE, certificate: 'valid' }) },
+    { has: /1 certificate with this name.*revoke 0b --without-certificate --ca a/ },
+  ],
+  'an operator who may not read those lines can still revoke': [
+    `${BULK} --name a`,
+    { 'GET /import/lines': 403 },
+    { hasNot: /index.txt/ },
+  ],
+  'any other failure to read them revokes nothing': [
+    `${BULK} --name a`,
+    { 'GET /import/lines': 503 },
+    { code: 1, posts: [] },
+  ],
+  'a failed revocation is not reported as an unknown certificate': [
+    'revoke 0a',
+    { 'POST /revoke': 503 },
+    { code: 1, has: /status 503/, hasNot: /not found/ },
+  ],
+  'an older server lists no other certificates': ['revoke 0a', {}, { hasNot: /warning/ }],
+  'a failure to list the other certificates is only a warning': [
+    'revoke 0a',
+    { 'POST /revoke': REVOKED, 'GET /certs/0a/same-holder': 503, 'GET /certs/0a': 503 },
+    { has: /warning: .*holder's other.*is revoked.*warning: .*compromised key/ },
+  ],
+  "a bug in listing the holder's certificates is an error": [
+    'revoke 0a',
+    { 'GET /certs/0a/same-holder': BUG },
+    { code: 1, has: /a bug/ },
+  ],
+  'so is one in listing those with the same key': [
+    'revoke 0a',
+    { 'POST /revoke': REVOKED, 'GET /certs/0a': BUG },
+    { code: 1, has: /a bug/ },
+  ],
+  'a shared name is pointed out': [
+    'revoke 0a',
+    { 'GET /certs/0a/same-holder': { items: [], sharedName: 'ann' } },
+    { has: /cert list --exact-name ann/, hasNot: /still has/ },
+  ],
+  'no certificate is looked up for a number that was revoked without one': [
+    LOST,
+    { 'GET /certs/0a/same-holder': BUG, 'GET /certs/0a': BUG },
+    { has: /typos/, hasNot: /not blocked/ },
+  ],
+  'a number that turns out to be stored gets no warning': [
+    `${LOST} --reason 1`,
+    { 'POST /revoke-serial': { ...REVOKED, sameKey: null } },
+    { hasNot: /warning/ },
+  ],
+  'a recall reports its count as JSON': [`${RECALL} --json`, {}, { has: /"recalled": ?1/ }],
+  'a recall of one full batch takes one request': [
+    RECALL,
+    finding(BATCH),
+    {
+      posts: [{ reason: 4, revokeReplaced: false, serials: numberedIds(BATCH) }],
+      hasNot: /{| of /,
+    },
+  ],
+  'a recall that fails at once has nothing to resume': [
+    RECALL,
+    { 'POST /recalls/r': 503 },
+    { code: 1, hasNot: /the rest/ },
+  ],
+  'a recall adds up the certificates that no CRL would list': [
+    RECALL,
+    {
+      ...finding(BATCH + 1),
+      'POST /recalls/r': { current: 1, unlisted: { count: 2, cause: 'c' } },
+    },
+    { code: 1, has: /would list 4 of them/ },
+  ],
+  'a recall is listed as ending': [
+    'recall list',
+    recalls({ isOver: true, isEnding: true }),
+    { has: / ending .*--progress waiting/ },
+  ],
+  'and then as ended': ['recall list', recalls({ isOver: true }), { has: / ended / }],
+});
+
+test('a slow recall reports its progress every five seconds', () => {
+  let nowMs = 0;
+  const slowly = () => {
+    nowMs += 2_500;
+    return { current: 1 };
+  };
+  const script = { ...finding(3 * BATCH + 1), 'POST /recalls/r': slowly };
+  const expected = { has: /recalled 400 of 601/, hasNot: /recalled (0|200|600) of/ };
+  return withStub(
+    performance,
+    'now',
+    () => nowMs,
+    () => assertRun(RECALL, script, expected),
+  );
+});
+
+test('the keys of too many certificates are not checked, with a warning', async () => {
+  for (const count of [MAX_REVOKED, MAX_REVOKED + 1]) {
+    const warnings: string[] = [];
+    const context = { stderr: (text: string) => void warnings.push(text) } as Context;
+    const serials = numberedIds(count);
+    const reported = new Map(serials.map((serial) => [serial, null]));
+    await warnOfSameKeys({} as AdminServer, context, serials, 1, reported);
+    assert.is(warnings.length, count - MAX_REVOKED);
+  }
+});
+
+test.run();
