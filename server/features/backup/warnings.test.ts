@@ -4,14 +4,20 @@ import { mkdirSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
+import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { InvalidConfig } from '../../cli/command.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, enter } from '../../cli/testing/node-directory.ts';
+import { STAMP } from '../../node/journal/lines.ts';
 import { openStore } from '../../node/store.ts';
-import { timeFile } from '../installation/backup-time.ts';
+import { SCHEMA as SETTINGS } from '../../testing/config.ts';
+import { saveBackupTime, timeFile } from '../installation/backup-time.ts';
 import { backUp, replacementRefusal } from './backup-file.ts';
+import { readTarget } from './restore-plan.ts';
+import { readSource } from './source.ts';
 
 const WITH_KEYS = ['--ca-files', 'passphrase'];
 const home = process.cwd();
@@ -56,6 +62,25 @@ test('a backup and a restore succeed even if they cannot note their time', async
   mkdirSync(file);
   assert.match(await warningsOf(['backup', 'a']), 'cannot note this backup');
   assert.match(await warningsOf(['restore', 'a', '--force']), 'cannot note this backup');
+});
+
+test('a running node has outlived a journal whose disk has no trace of its backup', async () => {
+  await enterNode();
+  const expectedCount = async (isRunning: boolean) => {
+    const fields = { journal: 'j', boot: 'b', count: 1, atMs: 1, isRunning };
+    const load = async ([key]: { kind: string }[]) => (key!.kind === STAMP ? [{ fields }] : []);
+    const backup = { createdMs: 1, load, meta: async () => [], select: async () => [] };
+    return (await readSource(backup as unknown as Backup, configAt())).saved?.count;
+  };
+  assert.equal([await expectedCount(true), await expectedCount(false)], [2, 1]);
+  saveBackupTime(configAt(), 'data', 1);
+  assert.is(await expectedCount(true), 1);
+});
+
+test("the errors in a backup's config file are reported", () => {
+  const target = { file: 'akamu.toml', text: 'typo = 1', isNew: true, needsService: false };
+  const read = () => readTarget(SETTINGS, target, 'none');
+  assert.throws(read, (error: unknown) => error instanceof InvalidConfig);
 });
 
 test('a database in memory is not backed up, and none on a server is replaced', async () => {

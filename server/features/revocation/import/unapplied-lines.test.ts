@@ -50,6 +50,14 @@ onEachDatabase('unapplied lines', {
     assert.is(reader.queries, 0);
   },
 
+  'the finding names the CA, if the import could tell': async ({ reader, node, write }) => {
+    for (const line of [{ ca: 'default' }, {}]) {
+      await write(lineOf(line));
+      const [finding] = await runChecks([check], { reader, node, authorities, nowMs: NOW });
+      assert.is(finding!.message.includes('of CA'), 'ca' in line);
+    }
+  },
+
   'an expired line is not listed': async (database) => {
     await database.write(lineOf({}));
     const countAt = async (nowMs: number) =>
