@@ -5,13 +5,10 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { first } from '../../../core/crdt/lattice.ts';
-import { type Draft, keyText } from '../../../core/crdt/record.ts';
+import { keyText } from '../../../core/crdt/record.ts';
 import { vectorOf } from '../../../core/crdt/replica.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
 import { SCHEMA } from '../../../core/modules.ts';
-import type { JournalEntries } from '../../../core/runtime/journal.ts';
-import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
 import { CHUNK_BYTES, type FileCalls, LOCAL_CALLS } from '../../../io/files/file-calls.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
 import { batchOf } from '../../../io/store/testing/samples.contract.ts';
@@ -32,14 +29,11 @@ import { JournalFile, LINES_AT_ONCE } from './file.ts';
 import { entryLine, headerLine } from './lines.ts';
 import { readHeader, readJournal } from './reader.ts';
 import { PAGE_ENTRIES, previewReplay, replayInto } from './replay.ts';
+import { blockedKey, HEADER, idsIn } from './testing/samples.ts';
 import { JournalWriter, SCAN } from './writer.ts';
 
 const KIND = 'compromised-key';
-const owner = { host: 'h', config: 'c', address: 'a', database: 'd' };
-const HEADER = { ...NO_ANCESTRY, id: 'j', owner, caKeyIds: ['ca'], lost: [] };
-const FIELDS = { made: first('000000000001-0000-a', { atMs: 1 }) };
 
-const blockedKey = (id: string): Draft => ({ kind: KIND, id, fields: FIELDS });
 const linesOf = (ids: readonly string[]) => ids.map((id) => entryLine(blockedKey(id))).join('');
 /** The number of whole lines in a chunk. */
 const CHUNK_LINES = Math.floor(CHUNK_BYTES / linesOf(numberedIds(1)).length);
@@ -56,12 +50,6 @@ function journalWith(text: string): JournalFile {
   writeFileSync(file.path, text);
   file.resume({ bytes: Buffer.byteLength(text), entryBytes: 0 });
   return file;
-}
-
-async function idsIn(path: string, maxBytes?: number) {
-  const entries: JournalEntries = new Map();
-  const summary = await readJournal(path, { schema: SCHEMA, entries }, maxBytes);
-  return { ...summary, ids: [...entries.values()].map(({ id }) => id) };
 }
 
 async function storeWith(ids: readonly string[]): Promise<MemoryStore> {
@@ -117,6 +105,16 @@ test('a replacement of several batches is all or nothing', async () => {
   }
 });
 
+test('a file is compacted once it exceeds twice its entries by more than 1 MiB', () => {
+  const file = journalWith('');
+  const limit = 2 * 100 + 2 ** 20;
+  const isBloated = (bytes: number) => {
+    file.resume({ bytes, entryBytes: 100 });
+    return file.isBloated;
+  };
+  assert.equal([limit, limit + 1].map(isBloated), [false, true]);
+});
+
 test('a file of several chunks is set aside whole', async () => {
   const text = linesOf(numberedIds(2 * CHUNK_LINES + 9));
   const file = journalWith(text);
@@ -142,6 +140,7 @@ test('a file of several chunks is read whole, and damage at a boundary costs one
   stepAt(['read'], () => {});
   assertSameList(whole.ids, ids, 'the entries');
   assert.equal([whole.bytes, whole.damagedLines], [text.length, 0]);
+  assert.is(whole.entryBytes, text.length);
   const limited = await idsIn(path, linesOf(ids.slice(0, CHUNK_LINES + 1)).length);
   assertSameList(limited.ids, ids.slice(0, CHUNK_LINES + 1), 'the entries before a limit');
   const damaged = [0, CHUNK_LINES, 2 * CHUNK_LINES, ids.length - 1].map((at) => ids[at]!);
@@ -250,6 +249,20 @@ test('a replay that fails at any page can be repeated', async () => {
     assert.is(replayed.length, count);
     await assertReplayed();
   }
+});
+
+test('a replay reports its progress, and skips the pages that change nothing', async () => {
+  const ids = numberedIds(PAGE_ENTRIES + 1);
+  const entries = new Map(ids.map(blockedKey).map((entry) => [keyText(entry), entry]));
+  const store = await storeWith(ids.slice(0, -1));
+  const { replica } = await loadIdentity(store, SCHEMA, 'boot');
+  const events: unknown[] = [];
+  const target = {
+    load: store.load.bind(store),
+    ...withSteps(store, ['commit'], () => events.push('commit')),
+  };
+  await replayInto(target, replica, entries, (done) => events.push(done));
+  assert.equal(events, ['commit', PAGE_ENTRIES, PAGE_ENTRIES + 1, 'commit']);
 });
 
 test.run();

@@ -2,32 +2,20 @@ import { readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { first } from '../../../core/crdt/lattice.ts';
-import type { Draft } from '../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import type { JournalEntries } from '../../../core/runtime/journal.ts';
-import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import { headerLine } from './lines.ts';
+import { entryLine, headerLine, stampLine } from './lines.ts';
 import { readHeader, readJournal } from './reader.ts';
+import { blockedKey, idsOf, HEADER as SAMPLE, stamp } from './testing/samples.ts';
 import { JournalWriter } from './writer.ts';
 
 /** Some cuts fall inside a character. */
-const owner = { host: 'hôte', config: 'c', address: 'a', database: 'd' };
-const HEADER = { ...NO_ANCESTRY, id: 'j', owner, caKeyIds: ['ca'], lost: [] };
+const HEADER = { ...SAMPLE, owner: { ...SAMPLE.owner, host: 'hôte' } };
 /** The entries of each commit. Its stamp's count is its position, from 1. */
 const COMMITS = [[], ['a', 'b']].map((ids) => ids.map(blockedKey));
-const stamp = (count: number) => ({ journal: 'j', boot: 'b', count, atMs: count });
-
-function blockedKey(id: string): Draft {
-  return {
-    kind: 'compromised-key',
-    id,
-    fields: { made: first('000000000001-0000-a', { atMs: 1 }) },
-  };
-}
 
 /** Returns the size of the file when each commit was acknowledged. */
 async function writeJournal(path: string): Promise<readonly number[]> {
@@ -67,6 +55,25 @@ test('a file cut at any byte yields its whole lines, and no stamp without its en
     );
     assert.ok(entries.size >= COMMITS.slice(0, commits).flat().length);
   }
+});
+
+test('a malformed entry counts as damage, unless its kind is not wanted', async () => {
+  const path = join(tempDir(), 'journal.log');
+  const lines = [
+    entryLine({ kind: 'certificate', id: 'aa', fields: 7 as never }),
+    entryLine(blockedKey('a')),
+    stampLine(stamp(1), new Map(), true),
+    stampLine({ count: 2 } as never, new Map(), false),
+  ];
+  writeFileSync(path, lines.join(''));
+  const read = async (filter: { kinds?: string[] }) => {
+    const entries: JournalEntries = new Map();
+    const summary = await readJournal(path, { schema: SCHEMA, entries, ...filter });
+    return [idsOf(entries), summary.damagedLines, summary.stamp];
+  };
+  assert.equal(await read({}), [['a'], 1, stamp(1)]);
+  assert.equal(await read({ kinds: ['compromised-key'] }), [['a'], 0, stamp(1)]);
+  assert.equal(await read({ kinds: ['certificate'] }), [[], 1, stamp(1)]);
 });
 
 test.run();

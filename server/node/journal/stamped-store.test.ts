@@ -3,12 +3,13 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { first } from '../../../core/crdt/lattice.ts';
-import type { Draft } from '../../../core/crdt/record.ts';
+import type { Dot, Draft } from '../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { MemoryStore, memoryDisk } from '../../../io/store/memory.ts';
 import type { Batch, Query } from '../../../io/store/store.ts';
-import { hasReached, type Stamp } from './lines.ts';
-import { type Recorder, readStamp, StampedStore } from './stamped-store.ts';
+import { withFakeTimers } from '../../../io/testing/fake-timers.ts';
+import { hasReached, STAMP, type Stamp, versionOf } from './lines.ts';
+import { expectJournal, type Recorder, readStamp, StampedStore } from './stamped-store.ts';
 
 const GONE_BACK = 'replaced by an older copy';
 const KIND = 'compromised-key';
@@ -33,6 +34,7 @@ function batchOf(kind: string, seq: number): Batch {
 
 class TestRecorder implements Recorder {
   readonly ids: string[] = [];
+  readonly written: number[] = [];
   stamp: Stamp | undefined;
   /** Holds up the next append only, so that a later one could overtake it. */
   #stall: Promise<void> | undefined;
@@ -44,7 +46,9 @@ class TestRecorder implements Recorder {
     return release;
   }
 
-  noteWrite(): void {}
+  noteWrite({ seq }: Dot): void {
+    this.written.push(seq);
+  }
 
   async append(entries: readonly Draft[], stamp: Stamp): Promise<void> {
     const stall = this.#stall;
@@ -129,6 +133,61 @@ test('an idle node writes one stamp an hour, to its database and to its journal'
   } finally {
     mock.timers.reset();
   }
+});
+
+test('data without a withdrawal is stamped a moment later, and closing leaves no timer', () =>
+  withFakeTimers(async (timers) => {
+    const { store, recorder } = await open();
+    const storeData = (seq: number) => OPERATIONS.commit(store, seq);
+    const countLater = async () => {
+      timers.fire(1_000);
+      await settle();
+      return recorder.stamp!.count;
+    };
+    await store.commit({ ...batchOf(KIND, 1), records: [] });
+    assert.is(await countLater(), 1, 'metadata must not be stamped');
+    for (const seq of [2, 4]) {
+      await Promise.all([storeData(seq), storeData(seq + 1)]);
+      assert.is(await countLater(), 1 + seq / 2, 'two commits must share a stamp');
+    }
+    await storeData(6);
+    await OPERATIONS.withdrawal(store, 7);
+    assert.is(await countLater(), 4, 'a withdrawal must stamp earlier data');
+    await store.close();
+    assert.equal(recorder.written, [2, 3, 4, 5, 6, 7]);
+    assert.equal([recorder.stamp!.isRunning, timers.pending], [false, 0]);
+  }));
+
+test('a mark counts on above the journal, and keeps the version that the database names', async () => {
+  for (const [reached, count] of [
+    [0, 2],
+    [1, 2],
+    [8, 9],
+  ]) {
+    const { store, database } = await open();
+    await store.mark('replay', reached);
+    const { stamp, isMixed } = await readStamp(database);
+    assert.equal([stamp!.count, stamp!.boot, isMixed], [count, 'replay', false]);
+    assert.equal(versionOf(stamp!), { journal: 'journal', boot: 'boot', count: 1 });
+    assert.equal(versionOf(store.firstStamp('without a journal')), versionOf(stamp!));
+    assert.is(versionOf(store.firstStamp('next', 'other')).journal, 'other');
+    await store.close();
+  }
+});
+
+test('a lone later stamp is mixed, and the next boot starts over', async () => {
+  const { store, database } = await open();
+  await OPERATIONS.withdrawal(store, 1);
+  await database.commit({ records: [], forget: [{ kind: STAMP, id: '1' }], meta: new Map() });
+  assert.equal(await readStamp(database), { stamp: undefined, isMixed: true });
+  const next = await StampedStore.open(database, SCHEMA);
+  await next.mark('replay');
+  await next.begin(next.firstStamp('next', 'journal'));
+  const saved = { journal: 'journal', boot: 'boot', count: 2, atMs: 2 };
+  await expectJournal(database, saved);
+  const { stamp } = await readStamp(database);
+  assert.equal([stamp!.count, stamp!.saved], [1, saved]);
+  await store.close();
 });
 
 test('a stalled withdrawal holds up no earlier request', async () => {

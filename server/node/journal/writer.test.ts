@@ -6,18 +6,14 @@ import type { Draft } from '../../../core/crdt/record.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import type { JournalEntries } from '../../../core/runtime/journal.ts';
-import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { readJournal } from './reader.ts';
+import { HEADER, stamp } from './testing/samples.ts';
 import { JournalWriter } from './writer.ts';
 
 const root = tempDir();
-
-const owner = { host: 'h', config: 'c', address: 'a', database: 'd' };
-const HEADER = { id: 'j', owner, caKeyIds: ['ca'], ...NO_ANCESTRY, lost: [] };
-const stamp = (count: number) => ({ journal: 'j', boot: 'b', count, atMs: count });
 
 function revocation(serial: number, notAfterMs: number): Draft {
   const revoked = { at: '000000000001-0000-a', value: `default 1 0 ${notAfterMs}` };
