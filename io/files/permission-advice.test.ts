@@ -7,7 +7,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../core/testing/skip.ts';
 import { tempDir } from '../testing/temp-dir.ts';
-import { type FileUse, permissionAdvice, type ServerUser } from './permission-advice.ts';
+import {
+  type FileUse,
+  isSystemGroup,
+  permissionAdvice,
+  type ServerUser,
+} from './permission-advice.ts';
 
 const directory = realpathSync(tempDir());
 const file = join(directory, 'key password');
@@ -33,9 +38,18 @@ test('the server gets no more access than it needs', () => {
 });
 
 test('for an unknown or dynamic user, the advice says what to check first', () => {
-  for (const server of [undefined, { ...SERVICE, uid: 62_000 }]) {
+  for (const server of [undefined, { ...SERVICE, uid: 61_184 }, { ...SERVICE, uid: 65_519 }]) {
     assert.match(permissionAdvice(file, 'secret', server).fix, /^make sure/);
   }
+});
+
+test('a directory is taken over as a whole, even from its own user', () => {
+  for (const server of [SERVICE, { ...SERVICE, uid }])
+    assert.match(commandFor('own', server, directory), /^chown -R akamu .* chmod -R u\+rwX /);
+});
+
+test('system groups end at 999, and exclude those of people', () => {
+  assert.equal([0, 50, 100, 999, 1000].filter(isSystemGroup), [0, 999]);
 });
 
 test('a relative path to a link is resolved', () => {

@@ -106,6 +106,32 @@ test('if one file cannot be replaced, none changes', async () => {
   assert.equal(readdirSync('.').map(read), ['old', 'old']);
 });
 
+test('a file that cannot be renamed over, or written, is refused with the reason', async () => {
+  const refused = (reason: RegExp) => () => assert.throws(() => requireReplaceable('a'), reason);
+  await withStub(fs, 'accessSync', () => throwSystemError('EPERM'), refused(/is immutable/));
+  const mounts = () => `1 2 0:3 / ${process.cwd()}/a rw\n`;
+  await withStub(fs, 'readFileSync', mounts as never, refused(/is a mount point/));
+  const fixes = { ENOSPC: /free some/, EACCES: /as a user who/, EIO: /another path/ };
+  for (const [code, fix] of Object.entries(fixes))
+    await withStub(fs, 'fsyncSync', () => throwSystemError(code), refused(fix));
+  assert.equal(readdirSync('.'), ['a']);
+});
+
+rootTest('a file that would lose its owner, or a group that matters, is refused', async () => {
+  const chown = () => throwSystemError('EPERM');
+  const replace = () => replaceFiles(update('a'));
+  for (const [uid, gid, mode, isRefused] of [
+    [1883, 0, 0o644, true],
+    [0, 1884, 0o640, true],
+    [0, 1884, 0o644, false],
+  ] as const) {
+    chownSync('a', uid, gid);
+    chmodSync('a', mode);
+    const outcome = await withStub(fs, 'fchownSync', chown, replace).catch(String);
+    assert.is(/would lose its owner/.test(outcome ?? ''), isRefused);
+  }
+});
+
 test('a file above the size limit is not replaced', () => {
   truncateSync('a', MAX_FILE_BYTES + 1);
   assert.throws(() => requireReplaceable('a'), /is larger than/);

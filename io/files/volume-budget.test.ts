@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import type { Hold } from '../testing/budget.ts';
 import { assertBudgetIsRestored, withEntryCount } from '../testing/budget.ts';
 import { withStub } from '../testing/builtin-stub.ts';
-import { withFakeTimers } from '../testing/fake-timers.ts';
+import { type FakeTimers, withFakeTimers } from '../testing/fake-timers.ts';
 import { isolate, volumeOf } from './volume.ts';
 
 function fakeProcess(hold: Hold): EventEmitter {
@@ -48,6 +48,48 @@ test('after any calls, errors, hangs and crashes, no call or timer is left', asy
           assertIdle: () => assert.equal([entries(), timers.pending], [0, 0]),
         };
       }),
+    ),
+  );
+});
+
+test('a hung process is killed, and replaced only once it has ended and a pause has passed', async () => {
+  const signals: unknown[] = [];
+  const child = Object.assign(
+    fakeProcess(() => new Promise(() => {})),
+    { kill: (signal: string) => signals.push(signal) },
+  );
+  let nowMs = 0;
+  const hang = async (timers: FakeTimers) => {
+    isolate('/unused/hung');
+    const calls = volumeOf('/unused/hung');
+    const isReplaced = () => volumeOf('/unused/hung/file') !== calls;
+    const failed = calls.sync(1).catch(String);
+    const tick = (count: number) => Array.from({ length: count }, () => timers.fire());
+    tick(119);
+    child.emit('message', 'ready');
+    tick(19);
+    assert.equal(signals, [], 'the start must not count against the call');
+    tick(1);
+    assert.equal(signals, ['SIGKILL']);
+    assert.match(String(await failed), 'is not responding');
+    const later = calls.sync(1).catch(String);
+    assert.is(timers.pending, 0, 'a later call must fail at once');
+    assert.is(await later, await failed);
+    nowMs = 3_000;
+    isolate('/unused/hung');
+    assert.not(isReplaced());
+    nowMs = 2_999;
+    child.emit('exit', null, 'SIGKILL');
+    assert.not(isReplaced());
+    nowMs = 3_000;
+    assert.ok(isReplaced());
+  };
+  await withStub(processes, 'fork', (() => child) as never, () =>
+    withStub(
+      performance,
+      'now',
+      () => nowMs,
+      () => withFakeTimers(hang),
     ),
   );
 });
