@@ -1,15 +1,16 @@
 // Key files with a password. key-file.slow.test.ts exchanges them with OpenSSL.
 
-import { createPrivateKey, randomBytes } from 'node:crypto';
+import crypto, { createPrivateKey, randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { path } from '../../../server/features/ca/authority/testing/openssl.ts';
+import { throwSystemError, withStub } from '../../testing/builtin-stub.ts';
 import { useCheapPassphrases } from '../../testing/cheap-passphrases.ts';
 import { encryptWithPassword } from '../pbes2.ts';
 import { fromPem, toPem } from '../pem.ts';
 import { generateCaKey } from '../x509/keys.ts';
-import { keyFileText } from './key-file.ts';
+import { decryptKey, encryptedKeyText, keyFileText } from './key-file.ts';
 import { openSigner } from './open.ts';
 
 const PASSWORD = 'correct horse ünïcode';
@@ -70,6 +71,30 @@ test('a missing or wrong password is an error, never a missing key', () => {
   assert.throws(open(stored('empty', '\n')), /first line of .*empty is empty/);
   assert.throws(open(stored('wrong', 'wrong')), /cannot be decrypted with the password in .*wrong/);
   assert.is(openSigner(path('absent.pem'), access), undefined);
+});
+
+test("OpenSSL's error tells a wrong password from an unsupported cipher or key", async () => {
+  const cipher = { cipher: 'aes-128-cbc', passphrase: PASSWORD };
+  const pem = createPrivateKey(key.toPem()).export({ type: 'sec1', format: 'pem', ...cipher });
+  const decrypt = () => decryptKey('old.pem', String(pem), { password: 'typed' });
+  for (const [code, message] of Object.entries({
+    ERR_OSSL_BAD_DECRYPT: /cannot be decrypted with the password that you typed/,
+    ERR_OSSL_EVP_UNSUPPORTED: /unsupported cipher/,
+    ERR_OSSL_UNSUPPORTED: /unsupported key type/,
+  })) {
+    const failing = () => throwSystemError(code);
+    await withStub(crypto, 'createPrivateKey', failing, () => assert.throws(decrypt, message));
+  }
+});
+
+test('only the plain keys of a file are encrypted, and only if there is a password', () => {
+  const other = toPem('CERTIFICATE', Uint8Array.of(1));
+  const content = `a\n${key.toPem()}${other}${key.toPem()}z\n`;
+  const masked = encryptedKeyText(content, access).replace(/-+BEGIN ENC.+?END ENC.+?\n/gs, 'KEY');
+  assert.is(masked, `a\nKEY${other}KEYz\n`);
+  assert.is(encryptedKeyText(content, {}), content);
+  const der = Buffer.from(fromPem(key.toPem())[0]!.der).toString('latin1');
+  assert.match(encryptedKeyText(der, access), /^-+BEGIN ENCRYPTED/);
 });
 
 test('require_encrypted_key rejects reading and writing a plain key', () => {

@@ -1,11 +1,21 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import fs, {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { skipIf } from '../../../core/testing/skip.ts';
+import { throwSystemError, withStub } from '../../testing/builtin-stub.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
 import { readPin } from './token-pin.ts';
 import { parseTokenUri, type TokenUri } from './token-uri.ts';
 
+const rootTest = skipIf(test, process.geteuid?.() === 0 ? undefined : 'needs root');
 const home = process.cwd();
 const read = () =>
   readPin(
@@ -58,6 +68,27 @@ test('a systemd credential, which is rewritten at every start, waits for the ope
 test('a damaged marker still withholds the PIN', () => {
   writeFileSync(marker(), '');
   assert.throws(read, /rejected the PIN/);
+});
+
+test('a rejection that cannot be saved lasts until a restart or a new PIN', async () => {
+  rmSync(marker());
+  const readOnly = () => throwSystemError('EROFS');
+  await withStub(fs, 'writeFileSync', readOnly, () => read().reject('wrong'));
+  assert.throws(read, /rejected the PIN \(wrong\).* or restart/);
+  write('2222', 2);
+  assert.is(read().value, '2222');
+});
+
+test('a second rejection replaces the marker', () => {
+  write('2222', 2);
+  const pin = read();
+  for (const reason of ['wrong', 'locked']) pin.reject(reason);
+  assert.match(readFileSync(marker(), 'utf8'), 'locked');
+});
+
+rootTest("an unrelated user's marker is ignored", () => {
+  fs.chownSync(marker(), 1883, 1883);
+  assert.is(read().value, '1111');
 });
 
 test.run();
