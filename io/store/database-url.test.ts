@@ -17,6 +17,7 @@ const REFUSED: readonly (readonly [url: string, why: RegExp])[] = [
   ['postgres://h/a/b', /has no database name/],
   ['postgres:///d', /has no host/],
   ['postgres://u:100%@h/d', /invalid percent-encoding/],
+  ['postgres://h/d?sslmode=%', /invalid percent-encoding/],
   ['postgres://h/d?sslmode=on', /unknown sslmode/],
   ['postgres://h/d?ssl-mode=REQUIRED', /unknown parameter/],
   ['postgres://h/d?constructor=x', /unknown parameter/],
@@ -36,6 +37,11 @@ for (const [url, why] of REFUSED) {
     assert.match((read as { fault: string }).fault, why);
   });
 }
+
+test('a label hides a password that an unescaped slash has turned into the database name', () => {
+  const server = readDatabaseUrl('postgres://u:1/secret@h') as DatabaseServer;
+  assert.is(labelOf(server), 'postgres://[redacted]');
+});
 
 test('an error never echoes anything that could be part of a password', () => {
   const read = readDatabaseUrl('postgres://u:1?secret=x@h/d');

@@ -53,4 +53,20 @@ test('after any queries, the whole queue is free, and an idle reader closes its 
     }),
   ));
 
+test('closing ends the connection, and fails waiting and later queries', () =>
+  withFakeTimers(async (timers) => {
+    let connections = 0;
+    const reader = new ReaderOnDemand('sqlite', async () => {
+      connections++;
+      return { query: async () => [], close: async () => void connections-- };
+    });
+    const faultOfQuery = () => reader.rows('SELECT 1').catch(({ fault }) => fault);
+    await faultOfQuery();
+    const waiting = faultOfQuery();
+    await reader.close();
+    const later = Array.from({ length: 40 }, faultOfQuery);
+    assert.equal([...new Set(await Promise.all([waiting, ...later]))], ['closed']);
+    assert.equal([connections, timers.pending], [0, 0]);
+  }));
+
 test.run();

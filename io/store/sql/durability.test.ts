@@ -47,7 +47,7 @@ test('a commit that does not fit on the disk fails, and so does the next one', a
 });
 
 test('PostgreSQL must have fsync on, and the session waits for the disk whatever its default', async () => {
-  assert.match(await postgresCommits({ fsync: 'off' }), NOT_SYNCED);
+  assert.match(await postgresOutcome({ fsync: 'off' }), NOT_SYNCED);
   const modes = {
     off: 'on',
     local: 'on',
@@ -56,7 +56,7 @@ test('PostgreSQL must have fsync on, and the session waits for the disk whatever
     remote_apply: 'remote_apply',
   };
   for (const [given, used] of Object.entries(modes))
-    assert.is(await postgresCommits({ synchronous_commit: given }), used, given);
+    assert.is(await postgresOutcome({ synchronous_commit: given }), used, given);
 });
 
 test('MariaDB must sync its redo log at each commit, and its binary log if it has one', async () => {
@@ -76,6 +76,34 @@ test('MariaDB must sync its redo log at each commit, and its binary log if it ha
   }
 });
 
+test('a server that is too old, read-only or too limited is refused', async () => {
+  for (const [settings, outcome] of [
+    [{ server_version_num: 119_999 }, /too old/],
+    [{ server_version_num: 120_000 }, /^on$/],
+    [{ server_encoding: 'LATIN1' }, /encoded as LATIN1/],
+    [{ standby: true }, /is a standby/],
+    [{ schema: null }, /has no schema/],
+  ] as const)
+    assert.match(await postgresOutcome(settings), outcome);
+  for (const [settings, outcome] of [
+    [{ version: '9.9.0-MariaDB' }, /10.5 or newer/],
+    [{ version: '10.4.9-MariaDB' }, /10.5 or newer/],
+    [{ version: '10.5.0-MariaDB' }, /accepted/],
+    [{ version: '11.0.0' }, /10.5 or newer/],
+    [{ max_allowed_packet: 2 ** 24 - 1 }, /too small/],
+    [{ read_only: 1 }, /read-only/],
+  ] as const)
+    assert.match(await mariadbOutcome({ innodb_flush_log_at_trx_commit: 1, ...settings }), outcome);
+});
+
+test('PostgreSQL gets each timeout from the first version that has it', async () => {
+  const firstVersions = { idle_session_timeout: 140_000, transaction_timeout: 170_000 };
+  for (const [name, version] of Object.entries(firstVersions)) {
+    assert.is(await postgresOutcome({ server_version_num: version - 1 }, name), 'undefined');
+    assert.match(await postgresOutcome({ server_version_num: version }, name), /^\d+$/);
+  }
+});
+
 /** The errors of a large commit and of a small one after it. A success has none. */
 async function commitErrors(options: SqliteOptions, before = (_file: string): void => {}) {
   const file = join(realpathSync(tempDir()), 'akamu.db');
@@ -92,8 +120,8 @@ async function commitErrors(options: SqliteOptions, before = (_file: string): vo
   }
 }
 
-/** The session's synchronous_commit once it is open, or why the server was refused. */
-async function postgresCommits(changes: Settings): Promise<string> {
+/** The session's setting once it is open, or why the server was refused. */
+async function postgresOutcome(changes: Settings, setting = 'synchronous_commit'): Promise<string> {
   const settings: Record<string, unknown> = {
     server_version_num: 170_000,
     server_encoding: 'UTF8',
@@ -104,18 +132,22 @@ async function postgresCommits(changes: Settings): Promise<string> {
   const query = async (sql: string) => {
     for (const [, name, value] of sql.matchAll(/SET (\w+) = (\w+)/g)) settings[name!] = value;
     const columns = [...sql.matchAll(/current_setting\('(\w+)'\)\S* AS (\w+)/g)];
-    return { rows: [Object.fromEntries(columns.map(([, name, as]) => [as, settings[name!]]))] };
+    const row = Object.fromEntries(columns.map(([, name, as]) => [as, settings[name!]]));
+    return { rows: [{ ...settings, ...row }] };
   };
   return withStandIn(pg.Client.prototype, pg.Client.prototype, query, async () => {
     await connectPostgres(serverAt('postgres'), {}, () => {});
-    return String(settings['synchronous_commit']);
+    return String(settings[setting]);
   });
 }
 
 async function mariadbOutcome(changes: Settings): Promise<string> {
-  const settings: Settings = { max_allowed_packet: 2 ** 24, read_only: 0, ...changes };
+  const settings: Settings = { max_allowed_packet: 2 ** 24, read_only: 0, log_bin: 0, ...changes };
   const query = async (sql: string) => [
-    ['11.4.0-MariaDB', ...[...sql.matchAll(/@@(\w+)/g)].map(([, name]) => settings[name!])],
+    [
+      settings['version'] ?? '11.4.0-MariaDB',
+      ...[...sql.matchAll(/@@(\w+)/g)].map(([, name]) => settings[name!]),
+    ],
   ];
   // The connector exports neither class.
   const prototypeIn = async (file: string) =>
