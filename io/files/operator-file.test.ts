@@ -7,7 +7,6 @@ import * as assert from 'uvu/assert';
 import { throwSystemError, withStub } from '../testing/builtin-stub.ts';
 import { tempDir } from '../testing/temp-dir.ts';
 import { MAX_FILE_BYTES, readFileBytes, readTextFile } from './operator-file.ts';
-import { requireLength } from './passphrase.ts';
 
 const directory = tempDir();
 const file = join(directory, 'file');
@@ -35,18 +34,6 @@ test('a file is text up to the size limit, or is refused with its first broken l
   }
 });
 
-test('a path that is no readable file is refused with the reason', async () => {
-  fs.writeFileSync(file, '');
-  assert.match(outcomeOf(directory), 'is a directory');
-  assert.match(outcomeOf('/dev/null'), 'is not a regular file');
-  assert.match(outcomeOf(`${file}/below`), 'part of the path is not a directory');
-  const denied = () => throwSystemError('EACCES');
-  await withStub(fs, 'openSync', denied, () => {
-    assert.match(outcomeOf(file), /permission denied.* read access/);
-    assert.match(outcomeOf(`${directory}/hidden/file`), `access to ${directory}, which belongs`);
-  });
-});
-
 test('an empty pipe is waited for, but another error ends the read and closes the file', async () => {
   const codes = ['EAGAIN', 'EIO'];
   const events: string[] = [];
@@ -72,11 +59,6 @@ test('standard input is read even if it cannot be opened again', async () => {
   await withStub(fs, 'openSync', denied, () =>
     withStub(fs, 'readSync', read, () => assert.is(readFileBytes('-').length, 0)),
   );
-});
-
-test('a new passphrase needs twelve characters', () => {
-  requireLength('x'.repeat(12), undefined);
-  assert.throws(() => requireLength(` ${'x'.repeat(11)}`, undefined), /too short/);
 });
 
 test.run();

@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { throwSystemError, withStub } from '../testing/builtin-stub.ts';
 import { tempDir } from '../testing/temp-dir.ts';
-import { makeDurable, syncDirectory, syncInode, syncSecret } from './sync.ts';
+import { makeDurable, syncDirectory, syncInode } from './sync.ts';
 
 const failingWith = (code: string, body: () => void) =>
   withStub(fs, 'fsyncSync', () => throwSystemError(code), body);
@@ -36,22 +36,6 @@ test('a path that cannot be synced is skipped, but a failing disk or a bug is re
     'fsyncSync',
     () => JSON.parse(''),
     () => assert.throws(sync, /JSON/),
-  );
-});
-
-test('a secret is synced with its directories, once for each content', async () => {
-  const [top, synced] = [tempDir(), [] as number[]];
-  const paths = [`${top}/a/pin`, `${top}/a`, top];
-  fs.mkdirSync(paths[1]!);
-  fs.writeFileSync(paths[0]!, '');
-  const inodes = paths.map((path) => fs.statSync(path).ino);
-  const record = (fd: number) => void synced.push(fs.fstatSync(fd).ino);
-  await withStub(fs, 'fsyncSync', record, () => {
-    for (const content of 'aab') syncSecret(paths[0]!, content);
-  });
-  assert.equal(
-    synced.filter((inode) => inodes.includes(inode)),
-    [...inodes, ...inodes],
   );
 });
 

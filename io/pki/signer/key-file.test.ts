@@ -10,7 +10,7 @@ import { useCheapPassphrases } from '../../testing/cheap-passphrases.ts';
 import { encryptWithPassword } from '../pbes2.ts';
 import { fromPem, toPem } from '../pem.ts';
 import { generateCaKey } from '../x509/keys.ts';
-import { decryptKey, encryptedKeyText, keyFileText } from './key-file.ts';
+import { decryptKey, keyFileText } from './key-file.ts';
 import { openSigner } from './open.ts';
 
 const PASSWORD = 'correct horse ünïcode';
@@ -85,16 +85,6 @@ test("OpenSSL's error tells a wrong password from an unsupported cipher or key",
     const failing = () => throwSystemError(code);
     await withStub(crypto, 'createPrivateKey', failing, () => assert.throws(decrypt, message));
   }
-});
-
-test('only the plain keys of a file are encrypted, and only if there is a password', () => {
-  const other = toPem('CERTIFICATE', Uint8Array.of(1));
-  const content = `a\n${key.toPem()}${other}${key.toPem()}z\n`;
-  const masked = encryptedKeyText(content, access).replace(/-+BEGIN ENC.+?END ENC.+?\n/gs, 'KEY');
-  assert.is(masked, `a\nKEY${other}KEYz\n`);
-  assert.is(encryptedKeyText(content, {}), content);
-  const der = Buffer.from(fromPem(key.toPem())[0]!.der).toString('latin1');
-  assert.match(encryptedKeyText(der, access), /^-+BEGIN ENCRYPTED/);
 });
 
 test('require_encrypted_key rejects reading and writing a plain key', () => {

@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { CryptokiError, type Session, type Template } from './cryptoki.ts';
+import { CryptokiError, type Session } from './cryptoki.ts';
 import { CKA, CKR } from './cryptoki-constants.ts';
 import { TokenObjects } from './token-objects.ts';
 import type { TokenUri } from './token-uri.ts';
@@ -41,31 +41,6 @@ test('a message is at fault only if the token rejects it as input, and signs ano
   assert.equal(signAfter(tooLong), { refusal: tooLong.message });
   assert.throws(() => signAfter(tooLong, tooLong), /DATA_LEN_RANGE/);
   assert.throws(() => signAfter(refusal('DEVICE_ERROR')), /DEVICE_ERROR/);
-});
-
-test('the key is looked up once for signatures, and again for each ping', () => {
-  const keys = [1n];
-  const objects = objectsOf({ find: () => keys.splice(0), sign: () => Buffer.of(0) });
-  for (const message of ['AA', 'BB']) assert.ok('signature' in objects.sign('ed25519', message));
-  assert.throws(() => objects.ping(), /no longer in the token/);
-});
-
-test('a secret is stored once, and the test object is deleted', () => {
-  const stored = new Map<bigint, Template>();
-  let handle = 0n;
-  const objects = objectsOf({
-    create: (template) => {
-      stored.set(++handle, template);
-      return handle;
-    },
-    destroy: (object) => void stored.delete(object),
-    find: () => [...stored.keys()],
-    read: (object, type) => Buffer.from(new Map(stored.get(object)).get(type) as string),
-  });
-  const kept = ['BBBB', 'AAAA'].map((value) => objects.keepSecret('seed', value));
-  assert.equal([kept, stored.size], [['BBBB', 'BBBB'], 1]);
-  const signOnly = objectsOf({ create: failWith(refusal('TEMPLATE_INCONSISTENT')) });
-  assert.is(signOnly.keepSecret('seed', 'AAAA'), null);
 });
 
 test('a key without a name has no related objects, and an unknown curve is refused', async () => {

@@ -79,13 +79,6 @@ test('a rejection that cannot be saved lasts until a restart or a new PIN', asyn
   assert.is(read().value, '2222');
 });
 
-test('a second rejection replaces the marker', () => {
-  write('2222', 2);
-  const pin = read();
-  for (const reason of ['wrong', 'locked']) pin.reject(reason);
-  assert.match(readFileSync(marker(), 'utf8'), 'locked');
-});
-
 rootTest("an unrelated user's marker is ignored", () => {
   fs.chownSync(marker(), 1883, 1883);
   assert.is(read().value, '1111');

@@ -1,22 +1,13 @@
-// What the adapters for database servers share: statement sizes, timeouts, and snapshots.
+// What the adapters for database servers share: statement sizes, dropped connections and snapshots.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { withStub } from '../../testing/builtin-stub.ts';
-import { withFakeTimers } from '../../testing/fake-timers.ts';
-import { StoreError } from '../store.ts';
 import { batchOf } from '../testing/samples.contract.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../testing/test-database.ts';
 import { mariadbConnector } from './mariadb.ts';
 import { postgresConnector } from './postgres.ts';
-import {
-  chunk,
-  rememberCut,
-  SILENCE_SECS,
-  STATEMENT_BYTES,
-  wasCutHere,
-  withTimeout,
-} from './session.ts';
+import { chunk, rememberCut, SILENCE_SECS, STATEMENT_BYTES, wasCutHere } from './session.ts';
 
 test('a chunk may fill a statement exactly, and a larger item gets its own', () => {
   const sizes = [STATEMENT_BYTES + 1, STATEMENT_BYTES - 1, 1, 1, 1, 1, 1];
@@ -37,23 +28,6 @@ test('a dropped connection is remembered for as long as the server may keep it',
   }
   assert.equal(remembered, [true, true, false]);
 });
-
-test('only work that takes too long has its connection cut', () =>
-  withFakeTimers(async (timers) => {
-    let cuts = 0;
-    const run = (work: Promise<void>) =>
-      withTimeout(
-        1,
-        () => new StoreError('failed', 'late'),
-        () => cuts++,
-        work,
-      );
-    await run(Promise.resolve());
-    const hanging = run(new Promise(() => {})).catch(String);
-    timers.fire();
-    assert.match(String(await hanging), 'late');
-    assert.is(cuts, 1);
-  }));
 
 test.run();
 

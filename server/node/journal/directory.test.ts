@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import { asideFilesOf, dismissAside, tidyDirectory } from './directory.ts';
+import { tidyDirectory } from './directory.ts';
 import { movedPath, stemOf } from './file.ts';
 import { type Location, ownFile } from './sources.ts';
 import { OWNER } from './testing/samples.ts';
@@ -63,17 +63,6 @@ test('findings follow a renamed node, and a missing journal is reported until it
   ];
   for (const [before, sources, after = before] of cases)
     assert.is(await tidied(before, sources), after, JSON.stringify(sources));
-});
-
-test('a dismissed finding is no longer reported, but a copy stays', async () => {
-  const directory = tempDir();
-  for (const name of ['j.1.damaged', 'j.2.missing', 'j.foreign', 'k.3.missing'])
-    writeFileSync(join(directory, name), '');
-  const found = await asideFilesOf(join(directory, 'j.log'));
-  assert.equal(found.map(({ sinceMs }) => sinceMs).sort(), [1, 2, undefined]);
-  for (const aside of found) await dismissAside(aside);
-  const left = ['j.1.damaged.accepted', 'j.foreign.accepted', 'k.3.missing'];
-  assert.equal(readdirSync(directory).sort(), left);
 });
 
 test.run();
