@@ -22,6 +22,7 @@ import { throwSystemError, withStub } from '../testing/builtin-stub.ts';
 import { withFailingRename } from '../testing/failing-rename.ts';
 import { tempDir } from '../testing/temp-dir.ts';
 import { MAX_FILE_BYTES } from './operator-file.ts';
+import { createNodeFile } from './ownership.ts';
 import { inheritPermissions, replaceFiles, requireReplaceable } from './replace.ts';
 
 const rootTest = skipIf(test, process.geteuid?.() === 0 ? undefined : 'needs root');
@@ -172,6 +173,18 @@ rootTest("another user's link is followed only to that user's files", () => {
   chownSync('a', 1883, 1883);
   replaceFiles(update('chained'));
   assert.is(read('a'), 'new');
+});
+
+rootTest("a node's new file belongs to its directory's owner, whose links are not followed", () => {
+  mkdirSync('home');
+  symlinkSync('..', 'home/link');
+  for (const path of ['home', 'home/link']) lchownSync(path, 1883, 1884);
+  const create = (path: string) => createNodeFile({ path, content: 'new', mode: 0o600 });
+  create('home/x/key');
+  assert.equal([statSync('home/x').uid, statSync('home/x/key').uid], [1883, 1883]);
+  for (const path of ['home/link/key', 'home/link/x/key'])
+    assert.throws(() => create(path), /another owner/);
+  assert.equal(readdirSync('.').sort(), ['a', 'home']);
 });
 
 rootTest('a large file inherits the permissions, but not the time or public access', () => {

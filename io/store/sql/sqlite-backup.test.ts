@@ -28,7 +28,11 @@ function backUp(file: string, sql: string, sealed?: Uint8Array): Promise<void> {
   });
 }
 
-test.before(() => openDatabase(source).release());
+test.before(() => {
+  openDatabase(source).release();
+  // libsql would leave this to the garbage collector.
+  execute(source, 'PRAGMA wal_checkpoint(TRUNCATE)');
+});
 
 test('a backup of a restored backup has its own time and files', async () => {
   const file = newFile();

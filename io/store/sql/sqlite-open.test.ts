@@ -9,7 +9,7 @@ import { tempDir } from '../../testing/temp-dir.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
 import { openSqlite } from './sqlite.ts';
 import { connectSqlite } from './sqlite-driver.ts';
-import { openDatabase } from './sqlite-open.ts';
+import { isLocked, openDatabase } from './sqlite-open.ts';
 
 test('a database that must exist is neither created nor taken from an empty file', () => {
   const file = join(tempDir(), 'akamu.db');
@@ -31,6 +31,7 @@ test("another program's file is refused and left alone", () => {
   for (const file of [text, songs]) {
     const before = readFileSync(file);
     assert.throws(() => openDatabase(file), /move it away/);
+    assert.not(isLocked(file));
     assert.ok(before.equals(readFileSync(file)));
   }
 });

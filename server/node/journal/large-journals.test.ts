@@ -252,7 +252,7 @@ test('a replay that fails at any page can be repeated', async () => {
 });
 
 test('a replay reports its progress, and skips the pages that change nothing', async () => {
-  const ids = numberedIds(PAGE_ENTRIES + 1);
+  const ids = numberedIds(2 * PAGE_ENTRIES);
   const entries = new Map(ids.map(blockedKey).map((entry) => [keyText(entry), entry]));
   const store = await storeWith(ids.slice(0, -1));
   const { replica } = await loadIdentity(store, SCHEMA, 'boot');
@@ -262,7 +262,7 @@ test('a replay reports its progress, and skips the pages that change nothing', a
     ...withSteps(store, ['commit'], () => events.push('commit')),
   };
   await replayInto(target, replica, entries, (done) => events.push(done));
-  assert.equal(events, ['commit', PAGE_ENTRIES, PAGE_ENTRIES + 1, 'commit']);
+  assert.equal(events, ['commit', PAGE_ENTRIES, 2 * PAGE_ENTRIES, 'commit']);
 });
 
 test.run();

@@ -228,6 +228,7 @@ writerTest('the timeline outlasts a restart and a rewrite, up to an accepted los
   await earlier.append([], stamp(2));
   earlier.noteWrite({ origin: 'n.1', seq: 5 });
   assert.is(earlier.unstamped.size, 0, 'a write must be stamped once');
+  assert.is(earlier.memory.timeline.at(-1)?.count, 2);
   await earlier.close();
   const writer = create();
   writer.noteWrite({ origin: 'n.1', seq: 5 });
