@@ -39,6 +39,7 @@ test('a backup of a restored backup has its own time and files', async () => {
   const restored = `CREATE TABLE backup_info AS SELECT 1; CREATE TABLE sealed_files AS SELECT 'AA'`;
   const mask = process.umask(0o022);
   for (const sealed of [undefined, Buffer.from('files')]) {
+    writeFileSync(`${file}.unfinished`, 'left by a crash');
     await backUp(file, restored, sealed);
     const found = await readBackup(file, async (backup) => [backup.sealed, backup.createdMs! > 1]);
     assert.equal(found, [sealed, true]);

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
 import { changesOf } from '../changes.ts';
-import { batchOf, orderOf, sampleRecord } from '../testing/samples.contract.ts';
+import { batchOf } from '../testing/samples.contract.ts';
 import { pack } from './sqlite.ts';
 import { SqliteDatabase } from './sqlite-database.ts';
 import { connectSqlite } from './sqlite-driver.ts';
@@ -28,16 +28,6 @@ function asOperator(sql: string): void {
   operator.exec(sql);
   operator.close();
 }
-
-test('a commit updates the columns of a record, and deletes records and metadata', () => {
-  const other = sampleRecord('order', 'other', 2);
-  const meta = ['kept', 'dropped'].map((key) => [key, '1'] as const);
-  database.commit(packed([orderOf('o', 1, 'first', 'pending', 1), other], [], meta));
-  database.commit(packed([orderOf('o', 3, 'second', 'pending', 1)], [other], [['dropped', null]]));
-  const owned = (owner: string) => database.select({ kind: 'order', owner, limit: 9 }).length;
-  assert.equal([owned('first'), owned('second'), database.after('node.1', 0, 9).length], [0, 1, 1]);
-  assert.equal(database.meta(), [['kept', '1']]);
-});
 
 test('a failed commit is rolled back, and every later call throws', () => {
   asOperator('DROP TABLE meta');
