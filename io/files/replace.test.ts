@@ -22,6 +22,7 @@ import { throwSystemError, withStub } from '../testing/builtin-stub.ts';
 import { withFailingRename } from '../testing/failing-rename.ts';
 import { tempDir } from '../testing/temp-dir.ts';
 import { MAX_FILE_BYTES } from './operator-file.ts';
+import { createNodeFile } from './ownership.ts';
 import { inheritPermissions, replaceFiles, requireReplaceable } from './replace.ts';
 
 const rootTest = skipIf(test, process.geteuid?.() === 0 ? undefined : 'needs root');
@@ -106,6 +107,32 @@ test('if one file cannot be replaced, none changes', async () => {
   assert.equal(readdirSync('.').map(read), ['old', 'old']);
 });
 
+test('a file that cannot be renamed over, or written, is refused with the reason', async () => {
+  const refused = (reason: RegExp) => () => assert.throws(() => requireReplaceable('a'), reason);
+  await withStub(fs, 'accessSync', () => throwSystemError('EPERM'), refused(/is immutable/));
+  const mounts = () => `1 2 0:3 / ${process.cwd()}/a rw\n`;
+  await withStub(fs, 'readFileSync', mounts as never, refused(/is a mount point/));
+  const fixes = { ENOSPC: /free some/, EACCES: /as a user who/, EIO: /another path/ };
+  for (const [code, fix] of Object.entries(fixes))
+    await withStub(fs, 'fsyncSync', () => throwSystemError(code), refused(fix));
+  assert.equal(readdirSync('.'), ['a']);
+});
+
+rootTest('a file that would lose its owner, or a group that matters, is refused', async () => {
+  const chown = () => throwSystemError('EPERM');
+  const replace = () => replaceFiles(update('a'));
+  for (const [uid, gid, mode, isRefused] of [
+    [1883, 0, 0o644, true],
+    [0, 1884, 0o640, true],
+    [0, 1884, 0o644, false],
+  ] as const) {
+    chownSync('a', uid, gid);
+    chmodSync('a', mode);
+    const outcome = await withStub(fs, 'fchownSync', chown, replace).catch(String);
+    assert.is(/would lose its owner/.test(outcome ?? ''), isRefused);
+  }
+});
+
 test('a file above the size limit is not replaced', () => {
   truncateSync('a', MAX_FILE_BYTES + 1);
   assert.throws(() => requireReplaceable('a'), /is larger than/);
@@ -146,6 +173,18 @@ rootTest("another user's link is followed only to that user's files", () => {
   chownSync('a', 1883, 1886);
   replaceFiles(update('chained'));
   assert.is(read('a'), 'new');
+});
+
+rootTest("a node's new file belongs to its directory's owner, whose links are not followed", () => {
+  mkdirSync('home');
+  symlinkSync('..', 'home/link');
+  for (const path of ['home', 'home/link']) lchownSync(path, 1883, 1884);
+  const create = (path: string) => createNodeFile({ path, content: 'new', mode: 0o600 });
+  create('home/x/key');
+  assert.equal([statSync('home/x').uid, statSync('home/x/key').uid], [1883, 1883]);
+  for (const path of ['home/link/key', 'home/link/x/key'])
+    assert.throws(() => create(path), /another owner/);
+  assert.equal(readdirSync('.').sort(), ['a', 'home']);
 });
 
 rootTest('a large file inherits the permissions, but not the time or public access', () => {
