@@ -13,7 +13,7 @@ export interface Site {
   readonly code: string;
 }
 
-/** The name under which instrumented code must import switches.ts. */
+/** The name under which instrumented code must import its switches. */
 export const SWITCHES = '$switches';
 
 const COMPARISONS: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
@@ -34,12 +34,7 @@ export function instrument(file: string, source: string, sites: Site[]): string 
   const wrap = (before: string, { start, end }: Node, after: string): void => {
     output.appendRight(start!, before).prependLeft(end!, after);
   };
-  const tree = parse(source, {
-    sourceType: 'module',
-    plugins: ['typescript'],
-    createParenthesizedExpressions: true,
-  });
-  traverse(tree, (node, ancestors) => {
+  traverse(parseFile(file, source), (node, ancestors) => {
     const parent = ancestors.at(-1);
     if (parent === undefined) return;
     if (isAssertion(node) || ancestors.some((ancestor) => isAssertion(ancestor.node))) return;
@@ -56,6 +51,18 @@ export function instrument(file: string, source: string, sites: Site[]): string 
     }
   });
   return output.toString();
+}
+
+function parseFile(file: string, source: string): Node {
+  try {
+    return parse(source, {
+      sourceType: 'module',
+      plugins: ['typescript'],
+      createParenthesizedExpressions: true,
+    });
+  } catch (error) {
+    throw new Error(`${file}: ${(error as Error).message}`);
+  }
 }
 
 /** Assertions belong to the oracle. Their mutants would say nothing about the code that they guard. */

@@ -30,11 +30,11 @@ test('a test of the shell catches a mutant in a process that it has started', ()
   assert.match(stdout, /^io\/store +1 +1 +0 +0 +100%$/m);
 });
 
-test('a place without code is an error', () => {
-  for (const place of ['core/crdts', 'io/stores']) {
-    const { status, stderr } = mutate(place);
+test('a path without code is an error', () => {
+  for (const path of ['core/crdt/merge.test.ts', 'io/store/testing', 'docs']) {
+    const { status, stderr } = mutate(path);
     assert.is(status, 1);
-    assert.match(stderr, `${place} has nothing to mutate`);
+    assert.match(stderr, `${path} has nothing to mutate`);
   }
 });
 

@@ -11,7 +11,7 @@ import { readCommandLine } from '../rig/command-line.ts';
 import type { Site } from './instrument.ts';
 import { readOptions, USAGE } from './options.ts';
 import { isWithin } from './sample.ts';
-import { buildCopy } from './shell/copy.ts';
+import { planCopy } from './shell/copy.ts';
 import { testRunner } from './shell/runner.ts';
 import { scoreTests } from './shell/score.ts';
 import { writeBundle } from './swarm/bundle.ts';
@@ -32,7 +32,7 @@ try {
 async function mutateCore(): Promise<void> {
   const bundle = join(tempDir(), 'simulator.mjs');
   const sites = await writeBundle(options.checkout, bundle);
-  checkPlaces(sites);
+  checkPaths(sites);
   const { href } = pathToFileURL(bundle);
   const runners = Array.from({ length: options.jobs }, () => new ThreadRunner(href));
   await scoreSwarm(sites, runners, options, output);
@@ -40,16 +40,18 @@ async function mutateCore(): Promise<void> {
 }
 
 async function mutateShell(): Promise<void> {
+  const copy = planCopy(options.checkout, options.paths);
+  checkPaths(copy.sites);
+  output.progress('building a copy for each job');
   const folders = Array.from({ length: options.jobs }, () => tempDir());
-  const copy = buildCopy(options.checkout, folders[0]!, options.places);
-  checkPlaces(copy.sites);
+  copy.build(folders[0]!);
   for (const folder of folders.slice(1)) cpSync(folders[0]!, folder, { recursive: true });
   await scoreTests(copy, folders.map(testRunner), options, output);
 }
 
-function checkPlaces(sites: readonly Site[]): void {
-  const empty = options.places.find((place) => !sites.some((site) => isWithin(site, [place])));
+function checkPaths(sites: readonly Site[]): void {
+  const empty = options.paths.find((path) => !sites.some((site) => isWithin(site, [path])));
   if (empty === undefined) return;
-  const fix = 'name a folder, file or FILE:LINE in core/, io/ or server/';
-  throw new Error(`${empty} has nothing to mutate; ${fix}`);
+  const fix = 'name code in core/, io/ or server/ that has a condition or a call, not a test';
+  throw new Error(`${empty} has nothing to mutate;\n${fix}`);
 }

@@ -2,16 +2,16 @@
 
 import { existsSync, realpathSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { join } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ROOT } from '../../sim/cli/revision.ts';
 import { integerOption } from '../rig/command-line.ts';
 import { SHELL } from './shell/copy.ts';
 
-export const USAGE: string = `Usage: npm run mutate -- [PLACE...] [OPTIONS]
+export const USAGE: string = `Usage: npm run mutate -- [PATH...] [OPTIONS]
 
 Plants mechanical mutants, and reports how many are caught: in core/ by the
-default swarm, and in io/ and server/ by their quick tests. A PLACE is a folder,
+default swarm, and in io/ and server/ by their quick tests. A PATH is a folder,
 a file or FILE:LINE, such as io/store (default: core). A line can have several
 sites.
 
@@ -25,11 +25,13 @@ sites.
                   for only that
   --verbose       also list the caught mutants, each with its failure
 
-Survivors do not change the exit code.`;
+Survivors do not change the exit code. In io/ and server/, a survivor or
+--unreached takes a run of every quick test, and a mutant can touch this host's
+files and services: use a container or a virtual machine that you can discard.`;
 
 export interface Options {
-  readonly places: readonly string[];
-  /** Whether the places are in the shell, and not in the core. */
+  readonly paths: readonly string[];
+  /** Whether the paths are in the shell, and not in the core. */
   readonly isShell: boolean;
   readonly seed: number;
   readonly mutants: number;
@@ -64,17 +66,21 @@ export function readOptions(args: readonly string[]): Options {
   const checkout = values.checkout ?? ROOT;
   if (!existsSync(join(checkout, 'sim/run.ts')) || !existsSync(join(checkout, 'node_modules')))
     throw new Error(`${checkout} is not a checkout of Akamu in which npm ci has run`);
-  const places = positionals.map((place) => place.replace(/^\.\//, ''));
-  const isShell = places.some((place) => SHELL.test(place));
-  if (isShell && places.some((place) => /^core\b/.test(place)))
-    throw new Error('the swarm scores core/, and tests score the shell; run them separately');
+  const paths = positionals.map((path) => relative(checkout, resolve(checkout, path)) || '.');
+  const missing = paths.find((path) => !existsSync(join(checkout, path.replace(/:\d+$/, ''))));
+  if (missing !== undefined) throw new Error(`${missing} does not exist in ${checkout}`);
+  const isShell = paths.some((path) => SHELL.test(path));
+  if (isShell && paths.some((path) => /^core\b/.test(path)))
+    throw new Error('score core/ in one command, and io/ and server/ in another');
   if (isShell && (values.seeds ?? values.from) !== undefined)
     throw new Error('--seeds and --from apply only to core/; --seed picks the sample');
+  const mutants = integerOption('mutants', values.mutants ?? '100', 0, 10_000);
+  if (mutants === 0 && !values.unreached) throw new Error('--mutants 0 needs --unreached');
   return {
-    places,
+    paths,
     isShell,
     seed: integerOption('seed', values.seed ?? '1', 0, MAX_SEED),
-    mutants: integerOption('mutants', values.mutants ?? '100', 0, 10_000),
+    mutants,
     seeds: integerOption('seeds', values.seeds ?? '40', 1, 10_000),
     from: integerOption('from', values.from ?? '1', 0, MAX_SEED),
     jobs: integerOption('jobs', values.jobs ?? `${availableParallelism()}`, 1, 256),

@@ -17,8 +17,8 @@ test('the seed picks the sample, which survives a change elsewhere in the file',
   assert.not.equal(codes(SITES, 2), codes(SITES, 1));
 });
 
-test('a place is a whole folder, file or line', () => {
-  const matches = (place: string) => isWithin(site(12, ''), [place]);
+test('a path is a whole folder, file or line', () => {
+  const matches = (path: string) => isWithin(site(12, ''), [path]);
   const inside = ['core', 'core/lease/', 'core/lease/leases.ts', 'core/lease/leases.ts:12'];
   const outside = ['core/lea', 'core/lease/leases.ts:1', 'sim'];
   assert.equal([...inside, ...outside].filter(matches), inside);

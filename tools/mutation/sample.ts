@@ -4,14 +4,14 @@
 import { createHash } from 'node:crypto';
 import type { Site } from './instrument.ts';
 
-/** Whether a site is in one of these places: folders, files or `file:line`. None means anywhere. */
+/** Whether a site is in one of these paths: folders, files or `file:line`. None means anywhere. */
 export function isWithin(
   { file, line }: Pick<Site, 'file' | 'line'>,
-  places: readonly string[],
+  paths: readonly string[],
 ): boolean {
-  const matches = (place: string): boolean =>
-    place === file || place === `${file}:${line}` || file.startsWith(place.replace(/\/?$/, '/'));
-  return places.length === 0 || places.some(matches);
+  const matches = (path: string): boolean =>
+    path === file || path === `${file}:${line}` || file.startsWith(path.replace(/\/?$/, '/'));
+  return paths.length === 0 || paths.some(matches);
 }
 
 /** Returns up to `size` of `candidates`, which are indexes of `sites`, in source order. */

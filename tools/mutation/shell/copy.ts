@@ -1,7 +1,7 @@
 // Builds a copy of a checkout, with a switch on every site in the shell's files that are scored.
 
-import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { ROOT } from '../../../sim/cli/revision.ts';
 import { isTestCode } from '../../build/test-code.js';
@@ -17,37 +17,46 @@ export interface Copy {
   readonly sites: readonly Site[];
   /** The shell's quick tests. */
   readonly testFiles: readonly string[];
+  build(folder: string): void;
 }
 
-export function buildCopy(checkout: string, folder: string, places: readonly string[]): Copy {
+export function planCopy(checkout: string, paths: readonly string[]): Copy {
   const files = sourceFiles(checkout);
-  const restore = (file: string): void => cpSync(join(checkout, file), join(folder, file));
-  files.forEach(restore);
-  cpSync(join(ROOT, 'tools/mutation'), join(folder, 'tools/mutation'), { recursive: true });
-  symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
-
   const shell = files.filter((file) => SHELL.test(file) && file.endsWith('.ts'));
-  const wholeFiles = places.map((place) => place.replace(/:\d+$/, ''));
+  const wholeFiles = paths.map((path) => path.replace(/:\d+$/, ''));
   const scored = shell
     .filter((file) => !isTestCode(file) && !file.startsWith(BROWSER_CODE))
     .filter((file) => isWithin({ file, line: 0 }, wholeFiles));
   const sites: Site[] = [];
+  const sources = new Map<string, string>();
   for (const file of scored) {
-    const source = instrument(file, readFileSync(join(folder, file), 'utf8'), sites);
+    const source = instrument(file, readFileSync(join(checkout, file), 'utf8'), sites);
     const switches = posix.relative(posix.dirname(file), SWITCHES_PATH);
-    writeFileSync(join(folder, file), `${source}\nimport * as ${SWITCHES} from '${switches}';\n`);
+    sources.set(file, `${source}\nimport * as ${SWITCHES} from '${switches}';\n`);
   }
-  execFileSync(process.execPath, [join(folder, 'tools/build.js')]);
-  // Some tests read the sources.
-  scored.forEach(restore);
-  return { sites, testFiles: shell.filter((file) => /(?<!\.slow)\.test\.ts$/.test(file)) };
+  return {
+    sites,
+    testFiles: shell.filter((file) => /(?<!\.slow)\.test\.ts$/.test(file)),
+    build(folder) {
+      const copyOriginal = (file: string): void => cpSync(join(checkout, file), join(folder, file));
+      files.forEach(copyOriginal);
+      cpSync(join(ROOT, 'tools/mutation'), join(folder, 'tools/mutation'), { recursive: true });
+      symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
+      for (const [file, source] of sources) writeFileSync(join(folder, file), source);
+      execFileSync(process.execPath, [join(folder, 'tools/build.js')], { stdio: 'pipe' });
+      // Some tests read the sources.
+      scored.forEach(copyOriginal);
+    },
+  };
 }
 
 /** Includes uncommitted work, but nothing that Git ignores, such as a node's data. */
 function sourceFiles(checkout: string): readonly string[] {
   const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  return execFileSync('git', args, { cwd: checkout, encoding: 'utf8' })
+  const { status, stdout } = spawnSync('git', args, { cwd: checkout, encoding: 'utf8' });
+  if (status !== 0) throw new Error(`Git cannot list the files of ${checkout}; score a Git clone`);
+  return stdout
     .split('\0')
-    .filter((file) => file !== '' && existsSync(join(checkout, file)))
+    .filter((file) => statSync(join(checkout, file), { throwIfNoEntry: false })?.isFile())
     .sort();
 }

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readOptions } from '../options.ts';
@@ -14,7 +15,7 @@ interface FakeTest {
 }
 
 /** Returns the report, and each run as its file followed by its mutants. */
-async function score(tests: Record<string, FakeTest>, ...args: string[]) {
+async function score(tests: Record<string, FakeTest>, paths: string[] = [], ...args: string[]) {
   const runs: string[] = [];
   const lines: string[] = [];
   const runner = async (file: string, mutants: readonly number[]) => {
@@ -25,7 +26,7 @@ async function score(tests: Record<string, FakeTest>, ...args: string[]) {
   };
   const copy = { sites: SITES, testFiles: Object.keys(tests) };
   const output = { print: (line: string) => void lines.push(line), progress: () => {} };
-  await scoreTests(copy, [runner], readOptions(args), output);
+  await scoreTests(copy, [runner], { ...readOptions(args), paths }, output);
   return { runs, report: lines.join('\n') };
 }
 
@@ -60,16 +61,23 @@ test('it stops when all are caught, unless it has to list what no test reaches',
     'io/c/far.test.ts': { reaches: [] },
     'io/a/one.test.ts': { reaches: [0], fails: (mutants: readonly number[]) => mutants.length > 0 },
   };
-  const early = await score(tests, 'io/a/one.ts:1');
+  const early = await score(tests, ['io/a/one.ts:1']);
   assert.not.ok(early.runs.includes('io/c/far.test.ts'));
   assert.not.match(early.report, 'never reached');
-  const { report } = await score(tests, 'io/a', '--unreached', '--mutants', '0');
+  const { report } = await score(tests, ['io/a'], '--unreached', '--mutants', '0');
   assert.is(report, 'Sites     2; 1 never reached (50%)\nio/a/two.ts:1 drop f();\n');
 });
 
 test('options that would score the wrong thing are refused', () => {
-  assert.throws(() => readOptions(['core/lease', 'io']), /run them separately/);
+  assert.throws(() => readOptions(['core/lease', 'io']), /in another/);
+  assert.throws(() => readOptions(['io/stores']), /io\/stores does not exist/);
+  assert.throws(() => readOptions(['io', '--mutants', '0']), /needs --unreached/);
   assert.throws(() => readOptions(['server', '--seeds', '7']), /--seed picks the sample/);
+});
+
+test('a path can be spelled in any way', () => {
+  const spellings = ['./io/store/', 'io//store', resolve('io/store'), './io/log.ts:7'];
+  assert.equal(readOptions(spellings).paths, ['io/store', 'io/store', 'io/store', 'io/log.ts:7']);
 });
 
 test.run();

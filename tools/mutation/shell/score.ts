@@ -19,12 +19,12 @@ const MAX_GROWTH = 3;
 const SPARE_MS = 15_000;
 
 export async function scoreTests(
-  { sites, testFiles }: Copy,
+  { sites, testFiles }: Pick<Copy, 'sites' | 'testFiles'>,
   runners: readonly TestRunner[],
   options: Options,
   output: Output,
 ): Promise<void> {
-  const eligible = [...sites.keys()].filter((site) => isWithin(sites[site]!, options.places));
+  const eligible = [...sites.keys()].filter((site) => isWithin(sites[site]!, options.paths));
   const chosen = sample(sites, eligible, options.seed, options.mutants);
   sampleLines(chosen, options).forEach(output.print);
   const files = nearestFirst(

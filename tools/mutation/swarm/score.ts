@@ -43,7 +43,7 @@ export async function scoreSwarm(
   // No switch can reach code that runs only while its module is loaded.
   const eligible = [...sites.keys()].filter((site) => {
     const isStatic = baselines[0]!.atLoad.has(site) && !isReached(site);
-    return !isStatic && isWithin(sites[site]!, options.places);
+    return !isStatic && isWithin(sites[site]!, options.paths);
   });
   if (eligible.length === 0) throw new Error('that code runs only while its module is loaded');
   reachLines(sites, eligible, isReached, options).forEach(output.print);
