@@ -1,7 +1,6 @@
 // The three limits on OCSP: concurrent lookups, signing time and the size of the cache.
 
-import { hash, randomBytes } from 'node:crypto';
-import { join } from 'node:path';
+import { hash } from 'node:crypto';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -12,10 +11,9 @@ import { encodedOid } from '../../../io/pki/x509/oids.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
 import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
 import { withStub } from '../../../io/testing/builtin-stub.ts';
-import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
-import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { type OcspOptions, OcspResponses } from './ocsp.ts';
+import { newCa } from './testing/leaves.ts';
 
 const NOW_MS = Date.UTC(2030, 0, 1, 1);
 const GOOD = JSON.stringify({
@@ -24,19 +22,7 @@ const GOOD = JSON.stringify({
   expires: formatTime(NOW_MS + DAY_MS),
 });
 
-const directory = tempDir();
-const CA = openCa(
-  {
-    id: 'a',
-    keyFile: join(directory, 'key.pem'),
-    certFile: join(directory, 'ca.pem'),
-    keyType: 'ec:P-256',
-    validityDays: 90,
-    caValidityYears: 10,
-    commonName: 'CA',
-  },
-  { nowMs: NOW_MS - 30 * DAY_MS, random: randomBytes },
-);
+const CA = newCa(NOW_MS);
 
 function requestFor(
   { issuer }: OpenedCa,

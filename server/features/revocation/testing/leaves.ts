@@ -10,25 +10,31 @@ import { subjectAltName } from '../../../../io/pki/x509/extensions.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../io/pki/x509/name.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import type { OpenedCa } from '../../ca/authority/ca.ts';
 import { openCa } from '../../ca/authority/testing/open-ca.ts';
 
 export const NOW_MS = Math.floor(Date.now() / 1000) * 1000;
 /** 491231000000Z in index.txt. */
 export const EXPIRY_MS = Date.UTC(2049, 11, 31);
 
-const directory = tempDir();
-export const CA = openCa(
-  {
-    id: 'a',
-    keyFile: join(directory, 'key.pem'),
-    certFile: join(directory, 'ca.pem'),
-    keyType: 'ec:P-256',
-    validityDays: 90,
-    caValidityYears: 10,
-    commonName: 'CA',
-  },
-  { nowMs: NOW_MS - 30 * DAY_MS, random: randomBytes },
-);
+/** A CA that is 30 days old at `nowMs`. */
+export function newCa(nowMs: number): OpenedCa {
+  const directory = tempDir();
+  return openCa(
+    {
+      id: 'a',
+      keyFile: join(directory, 'key.pem'),
+      certFile: join(directory, 'ca.pem'),
+      keyType: 'ec:P-256',
+      validityDays: 90,
+      caValidityYears: 10,
+      commonName: 'CA',
+    },
+    { nowMs: nowMs - 30 * DAY_MS, random: randomBytes },
+  );
+}
+
+export const CA = newCa(NOW_MS);
 const { spki } = generateCaKey('ec:P-256', randomBytes).publicKey;
 
 /** As PEM, for /CN=a. */
