@@ -1,4 +1,4 @@
-// What a backup file contains, and the reasons for which none is made.
+// The contents of a backup file, and the errors that prevent one.
 
 import { readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,6 +11,7 @@ import { copySqlite, fileType, readBackup, writeBackup } from './sqlite-backup.t
 import { connectSqlite } from './sqlite-driver.ts';
 import { openDatabase } from './sqlite-open.ts';
 
+const MASK = 0o022;
 const source = join(tempDir(), 'akamu.db');
 const newFile = () => join(tempDir(), 'backup');
 
@@ -28,7 +29,11 @@ function backUp(file: string, sql: string, sealed?: Uint8Array): Promise<void> {
   });
 }
 
+let formerMask: number;
+
+test.after(() => void process.umask(formerMask));
 test.before(() => {
+  formerMask = process.umask(MASK);
   openDatabase(source).release();
   // libsql would leave this to the garbage collector.
   execute(source, 'PRAGMA wal_checkpoint(TRUNCATE)');
@@ -37,14 +42,13 @@ test.before(() => {
 test('a backup of a restored backup has its own time and files', async () => {
   const file = newFile();
   const restored = `CREATE TABLE backup_info AS SELECT 1; CREATE TABLE sealed_files AS SELECT 'AA'`;
-  const mask = process.umask(0o022);
   for (const sealed of [undefined, Buffer.from('files')]) {
     writeFileSync(`${file}.unfinished`, 'left by a crash');
     await backUp(file, restored, sealed);
     const found = await readBackup(file, async (backup) => [backup.sealed, backup.createdMs! > 1]);
     assert.equal(found, [sealed, true]);
   }
-  assert.is(process.umask(mask), 0o022);
+  assert.is(process.umask(MASK), MASK, 'a backup must restore the umask');
   assert.equal([fileType(source), fileType(file)], ['database', 'backup']);
   assert.equal(readdirSync(dirname(file)), ['backup']);
 });
@@ -61,7 +65,7 @@ test('a damaged database is not backed up', async () => {
   assert.equal(readdirSync(dirname(file)), []);
 });
 
-test('an error names the file that is at fault', async () => {
+test('an error names the file that caused it', async () => {
   const [text, absent] = [newFile(), join(tempDir(), 'absent', 'copy')];
   writeFileSync(text, 'not a database');
   assert.not(await matchesChecksum(text));

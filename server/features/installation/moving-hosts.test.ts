@@ -159,16 +159,18 @@ test("a unit without a group has its user's primary one", () =>
     assert.equal(serviceUser(InstalledService.planned(system))!.gids, [MEMBER.id, LOGIN.id]);
   }));
 
-test('the server knows its own user and groups', async () => {
+test('the server knows its own user and groups', () => {
   const { getuid, getgid, getgroups } = process;
   Object.assign(process, {
     getuid: () => USER.id,
     getgid: () => GROUP.id,
     getgroups: () => [EXTRA.id],
   });
-  const user = processUser();
-  Object.assign(process, { getuid, getgid, getgroups });
-  assert.equal(user, { uid: USER.id, group: `${GROUP.id}`, gids: [EXTRA.id] });
+  try {
+    assert.equal(processUser(), { uid: USER.id, group: `${GROUP.id}`, gids: [EXTRA.id] });
+  } finally {
+    Object.assign(process, { getuid, getgid, getgroups });
+  }
 });
 
 skipIf(test, process.getuid?.() === 0 ? undefined : 'needs root')(

@@ -150,7 +150,7 @@ test('the certificate is kept, recorded and reported only if its operator is cre
   }
 });
 
-test('the node is asked for its operators only once it is ready', async () => {
+test('the operators are read only once the node is ready', async () => {
   const reasons = ['joining', undefined];
   let printed = '';
   const command = async () => done({ access: reasons.length === 0 ? 'allowed' : 'unknown' });
@@ -164,8 +164,9 @@ test('the node is asked for its operators only once it is ready', async () => {
   const options = { config: configOf(''), engine, first: new FirstLogin(), print };
   // Its timer does not keep the process alive.
   const alive = setInterval(() => {}, 1_000);
-  await welcomeFirstOperator(options as unknown as FirstOperatorOptions);
-  clearInterval(alive);
+  await welcomeFirstOperator(options as unknown as FirstOperatorOptions).finally(() =>
+    clearInterval(alive),
+  );
   assert.match(printed, '#first=');
 });
 
