@@ -1,7 +1,7 @@
 // What every public endpoint says while each of the node's dependencies fails, and afterwards.
 
 import { EventEmitter, once } from 'node:events';
-import { tmpdir } from 'node:os';
+import { basename } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -246,13 +246,17 @@ function oneOfEachKind(endpoints: readonly Endpoint[]): readonly Endpoint[] {
 }
 
 /** What no response may do, whatever has failed. */
-function violations({ name, protocol }: Endpoint, { status, headers, body }: Reply): string[] {
+function violations(
+  { node }: Site,
+  { name, protocol }: Endpoint,
+  { status, headers, body }: Reply,
+): string[] {
   const text = JSON.stringify(headers) + body;
   const caching = headers['cache-control'];
   const isForOperators = name.endsWith(': admin');
   const secrets = [
     INTERNAL,
-    tmpdir(),
+    basename(node.directory),
     'hidden-token',
     ...(status >= 400 ? ['127.0.0.1', 'hidden-'] : []),
   ];
@@ -275,7 +279,7 @@ type Clients = Awaited<ReturnType<typeof publicEndpoints>>;
 async function wrongResponses(site: Site, { endpoints, summary }: Clients, outage: Outage) {
   const errors: string[] = [];
   const judge = (when: string, endpoint: Endpoint, reply: Reply, wanted: string): void => {
-    const problems = violations(endpoint, reply);
+    const problems = violations(site, endpoint, reply);
     if (summary(reply) !== wanted) problems.push(`got "${summary(reply)}", not "${wanted}"`);
     errors.push(...problems.map((problem) => `${when}, ${endpoint.name}: ${problem}`));
   };
