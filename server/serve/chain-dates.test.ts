@@ -96,7 +96,10 @@ for (const name of ['issuing', 'root']) {
       setClock(atMs);
       await node.restart();
       const { body } = await download(node, name === 'root' ? 'ca/root.cer' : 'ca/issuer.cer');
-      assert.ok(body.equals(wanted.der), `the wrong certificate is served at ${atMs - END_MS}`);
+      assert.ok(
+        body.equals(wanted.der),
+        `the preferred certificate must be served at ${atMs - END_MS} ms`,
+      );
     }
   });
 }

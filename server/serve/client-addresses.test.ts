@@ -21,6 +21,7 @@ import { Turns } from '../features/enrollment/login/turns.ts';
 import { certificatesIn, Device } from '../features/enrollment/testing/device.ts';
 import type { Listeners } from '../http/listeners.ts';
 import { CHANNELS, describeVisit, type Visit } from '../http/testing/client-addresses.ts';
+import { HOUR_MS } from '../testing/clock.ts';
 import { skipTime } from '../testing/fixes.ts';
 import { type AdminHandler, adminServer } from './admin.ts';
 import { createSingleNode, VisitedNode } from './testing/visited-node.ts';
@@ -35,7 +36,6 @@ const TAKES_PROXY_HEADER: Record<Listener, boolean> = {
   gossip: false,
 };
 const VISITS = Object.values(CHANNELS).flat();
-const HOUR_MS = 3_600_000;
 const CLOCKS = [Date.now, performance.now] as const;
 const provider = new FaultyProvider();
 const site = new VisitedNode();

@@ -31,7 +31,7 @@ test('a key is generated only if its name is free, and stays only under that nam
   assert.equal(destroyed, [1n, 2n]);
 });
 
-test('a message is at fault only if the token rejects it as input, and signs another', () => {
+test('an error is blamed on the message only if the token rejects it as input, and signs another', () => {
   const signAfter = (...errors: Error[]) => {
     const sign = () => (errors.length > 0 ? failWith(errors.shift()!)() : Buffer.of(0));
     return objectsOf({ find: () => [1n], sign }).sign('ed25519', 'AA');

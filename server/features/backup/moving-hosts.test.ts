@@ -164,7 +164,7 @@ rootTest("in a directory of the server's user, a file gets that owner and group"
     assert.equal(permissionsOf(path), { path, ...server, mode: MODES[n] });
 });
 
-test('an ID without a name stays, and root stands in for a name that the new host lacks', async () => {
+test('an ID without a name stays, and root stands in for a name that is missing on the new host', async () => {
   const { uid, gid } = IDS[0]!.old;
   const systemWith = (accounts: Record<string, string>) => {
     const system = { ...thisSystem(), root: tempDir() };

@@ -3,7 +3,7 @@
 import { fromPem } from '../../../io/pki/pem.ts';
 import type { Reply } from './site.ts';
 
-/** The serial numbers that clients ask about, in hex. */
+/** The serial numbers in the clients' requests, in hex. */
 type Serials = Readonly<Record<'good' | 'revoked' | 'unknown', string>>;
 
 /** RFC 6960 §4.2.1. */

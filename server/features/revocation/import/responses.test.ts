@@ -216,7 +216,7 @@ for (const [line, posts] of [
         { 'GET /ca': pageOf(), 'GET /certs': pageOf() },
         NOTHING_SENT,
       ],
-      [`${line} asks nothing if all is settled`]: [line, none, { has: /needs vouching/ }],
+      [`${line} needs no confirmation if all is settled`]: [line, none, { has: /needs vouching/ }],
     },
   );
 }
