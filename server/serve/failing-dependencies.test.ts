@@ -5,10 +5,12 @@ import { basename } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { registerMember } from '../../core/crdt/fields.ts';
+import { SERVER } from '../../core/features/acme/records/server-account.ts';
 import { ROUTE_NAMES } from '../../core/features/acme/routes.ts';
 import type { DnsServer } from '../../io/dns/testing/dns-server.ts';
 import { BaseStore } from '../../io/store/base-store.ts';
-import { StoreError } from '../../io/store/store.ts';
+import { type Store, StoreError } from '../../io/store/store.ts';
 import { withStub } from '../../io/testing/builtin-stub.ts';
 import type { Faults } from '../../tools/rig/faulty-provider.ts';
 import { holdsWithin } from '../../tools/rig/until.ts';
@@ -143,12 +145,15 @@ const STRICT_CLUSTER: Record<string, Outage> = {
     breaks: ['core'],
     except: NOT_READY,
     run: async ({ node }, during) => {
-      const { driver, membership } = node.server.engine.running!;
+      const { store, membership } = node.server.engine.running!;
       const verdict = () => ({ error: 'wrong clock', action: 'stop' }) as const;
-      const changes = () => ['account', 'order', 'certificate'].map(driver.changeCount, driver);
-      const before = changes();
+      const before = await clientRecords(store);
       await withStub(membership!.calls.clocks.peers, 'verdict', verdict, during);
-      assert.equal(changes(), before, 'a request that is turned away must change nothing');
+      assert.equal(
+        await clientRecords(store),
+        before,
+        'a request that is turned away must change nothing',
+      );
     },
   },
   'the peer is down': {
@@ -172,6 +177,17 @@ const STRICT_CLUSTER: Record<string, Outage> = {
     },
   },
 };
+
+/** Leaves out the nodes' own certificates, which each records in the background after its start. */
+async function clientRecords(store: Pick<Store, 'select'>) {
+  const kinds = ['account', 'order', 'certificate'];
+  const pages = await Promise.all(kinds.map((kind) => store.select({ kind, limit: 999 })));
+  assert.ok(
+    pages.every(({ length }) => length > 0),
+    'each kind must have records',
+  );
+  return pages.flat().filter((record) => registerMember(record, 'made', 'account') !== SERVER);
+}
 
 /** The database cannot be opened again meanwhile. */
 function stayingDown(during: During): Promise<void> {
