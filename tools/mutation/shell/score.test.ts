@@ -37,7 +37,7 @@ test('a file runs only with the mutants that it reaches and that are still alive
     'io/a/one.test.ts': { reaches: [0, 1], fails: (mutants) => mutants.includes(0) },
   });
   assert.equal(runs, [
-    ...['', ' 0', ' 0', ' 1'].map((mutants) => `io/a/one.test.ts${mutants}`),
+    ...['', ' 0', '', ' 0', ' 1'].map((mutants) => `io/a/one.test.ts${mutants}`),
     'io/a/near.test.ts',
     'io/c/far.test.ts',
     'io/c/far.test.ts 1',
@@ -50,9 +50,10 @@ test('a file runs only with the mutants that it reaches and that are still alive
 test('a failure catches nothing unless it repeats, and the file passes without mutants', async () => {
   const { report } = await score({
     'io/flaky.test.ts': { reaches: [0], fails: (_, run) => run === 1 },
+    'io/outage.test.ts': { reaches: [0], fails: (_, run) => run > 0 },
     'io/broken.test.ts': { reaches: [1], fails: () => true },
   });
-  assert.match(report, 'Left out  io/broken.test.ts does not pass without mutants: no');
+  assert.match(report, 'Left out  io/broken.test.ts, without mutants: no');
   assert.match(report, /^total +3 +0 +1 +2 +0%$/m);
 });
 

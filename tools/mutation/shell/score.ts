@@ -47,9 +47,7 @@ export async function scoreTests(
       for (const site of untried) await search(check, [site], catches);
       await search(check, others, catches);
     } else {
-      row('Left out', `${file} does not pass without mutants: ${baseline.failure}`).forEach(
-        output.print,
-      );
+      row('Left out', `${file}, without mutants: ${baseline.failure}`).forEach(output.print);
     }
     filesDone++;
   });
@@ -61,17 +59,21 @@ export async function scoreTests(
   scoreLines(sites, chosen, catches, isReached, options).forEach(output.print);
 }
 
-/** Tests use real time, so a failure that would catch a mutant has to repeat. */
+/** Tests use real time and real servers, so a catch must repeat, with a pass without it in between. */
 function testCheck(run: TestRunner, file: string, baseline: TestRun): Check {
   const timeoutMs = MAX_GROWTH * baseline.ms + SPARE_MS;
+  const fails = async (mutants: readonly number[]): Promise<boolean> =>
+    (await run(file, mutants, timeoutMs)).failure !== undefined;
   return {
     name: file,
     reached: baseline.reached,
     async run(mutants) {
-      const first = await run(file, mutants, timeoutMs);
-      const needsProof = first.failure !== undefined && mutants.length === 1;
-      const { failure, reached } = needsProof ? await run(file, mutants, timeoutMs) : first;
-      return { failure: mutants.some((site) => reached.has(site)) ? failure : undefined, reached };
+      const { failure, reached } = await run(file, mutants, timeoutMs);
+      const isDueToMutants =
+        failure !== undefined &&
+        mutants.some((site) => reached.has(site)) &&
+        (mutants.length > 1 || (!(await fails([])) && (await fails(mutants))));
+      return { failure: isDueToMutants ? failure : undefined, reached };
     },
   };
 }

@@ -142,8 +142,10 @@ function findingOf(
   example: string,
 ): Finding<'client-auth-open'> {
   const sources = openings.map(({ ca, profile }) => {
+    // An operator who is restricted to this CA must not learn the IDs of others.
+    const issuer = configuredId(ca) === id ? `CA "${id}"` : 'another CA under its root';
     return profile === undefined
-      ? `the default certificate of CA "${configuredId(ca)}" has clientAuth`
+      ? `the default certificate of ${issuer} has clientAuth`
       : `the profile "${profile}" allows clientAuth, for any account`;
   });
   // An imposed profile closes all the others too.
@@ -154,10 +156,8 @@ function findingOf(
     code: 'client-auth-open',
     subject: id,
     ca: id,
-    // Only the lower roles can be restricted to a CA, and must not learn of others under its root.
-    ...(openings.some(({ ca }) => configuredId(ca) !== id) && { detailsRole: 'ca_operations' }),
     message: `Any ACME client can pass as a TLS client wherever CA "${id}" is trusted, such as in a VPN`,
-    details: [...sources, `client certificate: ${example}`],
+    details: [...new Set(sources), `client certificate: ${example}`],
     fix: `a change of profiles can end the renewals of EST devices, so run akamu config check before you reload. To keep ACME clients out, ${fix}, or set external_account_required = true in [server]. Then run`,
     command: 'akamu reload',
   };
