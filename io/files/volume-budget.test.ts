@@ -2,6 +2,7 @@
 
 import processes from 'node:child_process';
 import { EventEmitter } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Hold } from '../testing/budget.ts';
@@ -91,6 +92,18 @@ test('a hung process is killed, and replaced only once it has ended and a pause 
       () => nowMs,
       () => withFakeTimers(hang),
     ),
+  );
+});
+
+test('a process that never becomes ready is given up', async () => {
+  const child = fakeProcess(() => new Promise(() => {}));
+  await withStub(processes, 'fork', (() => child) as never, () =>
+    withFakeTimers(async (timers) => {
+      isolate('/unused/unready');
+      const failed = volumeOf('/unused/unready').sync(1).catch(String);
+      for (let tick = 0; tick < 120; tick++) timers.fire();
+      assert.match(String(await Promise.race([failed, setImmediate()])), 'is not responding');
+    }),
   );
 });
 

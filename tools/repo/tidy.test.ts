@@ -136,7 +136,8 @@ test('every source file that a comment names exists', () => {
 test('every test file runs its tests, and none is silently skipped', () => {
   const found = TESTS.flatMap(({ path, text }) => {
     const wrong: string[] = [];
-    if (!/\.run\(\)/.test(text)) wrong.push(`${path}: never runs`);
+    if (!/\.run\(\)|^(?:storeContract|onEveryDatabase)\(/m.test(text))
+      wrong.push(`${path}: never runs`);
     if (/\b(?:test|suite)\.(?:only|skip)\b/.test(text)) wrong.push(`${path}: only or skip`);
     if (/assert(?:\.ok)?\(true\)/.test(text)) wrong.push(`${path}: an assertion that cannot fail`);
     return wrong;

@@ -4,6 +4,7 @@ import { OperatorError } from '../../operator-error.ts';
 import { keyName, withKeyName } from './key-name.ts';
 
 test("a key's name has no PIN, wherever that is in the URI", () => {
+  assert.is(keyName('keys/why?.pem'), 'keys/why?.pem');
   assert.is(keyName('pkcs11:object=ca?pin-value=1234'), 'pkcs11:object=ca');
   assert.is(keyName('pkcs11:PIN-VALUE=1234;object=ca'), 'pkcs11:pin-value=[redacted];object=ca');
 });

@@ -94,4 +94,10 @@ test('a stored chain takes effect only if it is complete and signed, and its key
   }
 });
 
+test('a certificate without a chain keeps the alternate one only if it is for the same key', () => {
+  const crossSigned = caOf(issuing, root, moved, other);
+  const hasAlternate = (file: NewFile) => crossSigned.with(file).files.alternate !== undefined;
+  assert.equal([fileOf(renewed), { ...fileOf(successor), key }].map(hasAlternate), [true, false]);
+});
+
 test.run();
