@@ -42,11 +42,12 @@ async function mutateCore(): Promise<void> {
 async function mutateShell(): Promise<void> {
   const copy = planCopy(options.checkout, options.paths);
   checkPaths(copy.sites);
-  output.progress('building a copy for each job');
   const folders = Array.from({ length: options.jobs }, () => tempDir());
+  const runners = folders.map(testRunner);
+  output.progress('building a copy for each job');
   copy.build(folders[0]!);
   for (const folder of folders.slice(1)) cpSync(folders[0]!, folder, { recursive: true });
-  await scoreTests(copy, folders.map(testRunner), options, output);
+  await scoreTests(copy, runners, options, output);
 }
 
 function checkPaths(sites: readonly Site[]): void {

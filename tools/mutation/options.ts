@@ -26,8 +26,7 @@ sites.
   --verbose       also list the caught mutants, each with its failure
 
 Survivors do not change the exit code. In io/ and server/, a survivor or
---unreached takes a run of every quick test, and a mutant can touch this host's
-files and services: use a container or a virtual machine that you can discard.`;
+--unreached takes a run of every quick test.`;
 
 export interface Options {
   readonly paths: readonly string[];

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { atExit } from '../../rig/scope.ts';
 import type { Result } from '../search.ts';
+import { protectHost } from './protect-host.ts';
 
 export interface TestRun extends Result {
   readonly ms: number;
@@ -22,26 +23,27 @@ export type TestRunner = (
 
 /** Each runner needs its own copy, because the copy holds the switches. */
 export function testRunner(copy: string): TestRunner {
+  const command = [...protectHost(), process.execPath, 'dist/tools/tests/main.js'];
   return async (file, mutants, timeoutMs) => {
     const reachedFile = join(copy, 'reached.txt');
     writeFileSync(join(copy, 'enabled.json'), JSON.stringify(mutants));
     writeFileSync(reachedFile, '');
     const startMs = performance.now();
-    const failure = await failureOf(copy, file, timeoutMs);
+    const failure = await failureOf([...command, `^${file}$`], copy, timeoutMs);
     const reached = new Set(readFileSync(reachedFile, 'utf8').match(/\d+/g)?.map(Number));
     return { failure, reached, ms: performance.now() - startMs };
   };
 }
 
 async function failureOf(
+  [program, ...args]: readonly string[],
   copy: string,
-  file: string,
   timeoutMs: number,
 ): Promise<string | undefined> {
   const temporary = mkdtempSync(join(tmpdir(), 'm'));
   // Some tests act as another user.
   chmodSync(temporary, 0o755);
-  const child = spawn(process.execPath, ['dist/tools/tests/main.js', `^${file}$`], {
+  const child = spawn(program!, args, {
     cwd: copy,
     env: { ...process.env, TMPDIR: temporary },
     stdio: ['ignore', 'pipe', 'ignore'],
