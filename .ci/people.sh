@@ -6,6 +6,8 @@ enroll_people() {
   start_office
   step 'people log in, and a second device takes the first off the list of those due'
   log_in jane | grep 'Your certificate is ready'
+  # Only a certificate that was issued later counts as a renewal, and dates have whole seconds.
+  sleep 1
   log_in jane | grep 'Your certificate is ready'
   log_in "o'brien" | grep 'Your certificate is ready'
   follow office people/find-who-is-due.1
