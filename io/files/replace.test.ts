@@ -1,4 +1,4 @@
-// What a replaced file keeps. .ci/renewal covers mount points.
+// What a replaced file keeps. .ci/stages/renewal covers mount points.
 
 import childProcess, { execFileSync, spawnSync } from 'node:child_process';
 import fs, {

@@ -1,5 +1,5 @@
 // Every `akamu` command line in the manual must parse, and every config snippet must load.
-// Never here: running them (.ci/guide and .ci/pages do, for some pages).
+// Never here: running them (.ci/stages/guide and .ci/stages/pages do, for some pages).
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { parse, stringify } from 'smol-toml';

@@ -1,5 +1,5 @@
 // A real node is killed in the middle of an order, and its client continues at the other node. These
-// are the cases that .ci/failover leaves out: dns-01, signing, and a cluster with release 0.8.
+// are the cases that .ci/stages/failover leaves out: dns-01, signing, and a cluster with 0.8.
 
 import { createHash } from 'node:crypto';
 import { test } from 'uvu';

@@ -1,4 +1,4 @@
-// Tests of the alert rules and the dashboard. .ci/monitoring runs both against real nodes.
+// Tests of the alert rules and the dashboard. .ci/stages/monitoring runs both against real nodes.
 
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

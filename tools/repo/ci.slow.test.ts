@@ -31,7 +31,7 @@ function firstThen(first: string, second: string): string {
 
 function runStages(rows: readonly string[], ...words: string[]) {
   const work = tempDir();
-  const script = `set -uo pipefail; source .ci/stage.sh
+  const script = `set -uo pipefail; source .ci/lib/runner.sh
     stages=$(choose "$@") || exit 2; perform_all "$stages"; conclude`;
   const { status, stdout, stderr } = spawnSync(
     'bash',

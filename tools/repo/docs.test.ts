@@ -79,12 +79,25 @@ test('a # is a trailing comment only after a command, and outside quotes and her
   assert.equal(trailingComments(code.join('\n')), ['# first', "# it's second"]);
 });
 
-test('pages and anchors named in the source, deploy/ and .ci/ exist', () => {
-  const others = ['deploy', '.ci']
+const textsUnder = (...folders: string[]) =>
+  folders
     .flatMap((folder) => filesUnder(join(ROOT, folder), ''))
     .filter((path) => statSync(path).isFile())
     .map((path) => ({ path, text: readFileSync(path, 'utf8') }));
-  const named = [...SOURCES, ...others].flatMap(({ path, text }) => {
+
+test('files of .ci/ that its scripts and the docs name exist', () => {
+  const named = textsUnder('.ci', 'docs').flatMap(({ text }) => {
+    return text.match(/\.ci\/[\w/.-]*\w/g) ?? [];
+  });
+  assert.ok(named.length > 20, 'they were found');
+  assert.equal(
+    named.filter((path) => !existsSync(join(ROOT, path))),
+    [],
+  );
+});
+
+test('pages and anchors named in the source, deploy/ and .ci/ exist', () => {
+  const named = [...SOURCES, ...textsUnder('deploy', '.ci')].flatMap(({ path, text }) => {
     return [...text.matchAll(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g)].map(([link]) => ({ path, link }));
   });
   assert.ok(named.length > 20, 'they were found');

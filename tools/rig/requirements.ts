@@ -1,5 +1,5 @@
 // What some tests need and not every machine has. Each constant is the reason to skip them here,
-// or undefined. `.ci/portable` runs the files that use them on a machine that has none of it.
+// or undefined. `.ci/stages/portable` runs the files that use them on a machine that has none of it.
 
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';

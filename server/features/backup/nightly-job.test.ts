@@ -1,4 +1,5 @@
-// The commands of deploy/akamu-backup.service, on file systems that lack a feature. `.ci/systemd` runs the unit.
+// The commands of deploy/akamu-backup.service, on file systems that lack a feature.
+// .ci/stages/systemd runs the unit.
 
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';

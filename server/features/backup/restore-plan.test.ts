@@ -1,4 +1,4 @@
-// Where the restore of a service looks for the key password. .ci/guide restores real services.
+// Where the restore of a service looks for the key password. .ci/stages/guide restores real services.
 
 import { realpathSync } from 'node:fs';
 import { test } from 'uvu';

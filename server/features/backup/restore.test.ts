@@ -1,4 +1,4 @@
-// Restores a lost node into an empty directory. .ci/pages does the same for a service.
+// Restores a lost node into an empty directory. .ci/stages/pages does the same for a service.
 
 import { scryptSync } from 'node:crypto';
 import {

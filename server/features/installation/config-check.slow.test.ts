@@ -1,5 +1,5 @@
 // `akamu config check` predicts the start. A scratch root stands in for the host, and a stub for
-// runuser. .ci/pages checks a real service.
+// runuser. .ci/stages/pages checks a real service.
 
 import { randomBytes } from 'node:crypto';
 import {

@@ -1,4 +1,4 @@
-// Which node a command finds, with a service in a scratch root. .ci/pages uses a real installation.
+// Which node a command finds, with a service in a scratch root. .ci/stages/pages uses a real installation.
 
 import { realpathSync, rmSync } from 'node:fs';
 import { test } from 'uvu';

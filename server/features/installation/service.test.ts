@@ -1,5 +1,5 @@
 // `akamu service install` in a scratch root, with a recorder in place of useradd and the like.
-// .ci/pages runs the real programs, in mount namespaces.
+// .ci/stages/pages runs the real programs, in mount namespaces.
 
 import {
   chmodSync,

@@ -1,4 +1,5 @@
-// "Undo it in a cluster" of docs/topics/security.md, on two nodes with one backup. `.ci/pages` pastes it.
+// "Undo it in a cluster" of docs/topics/security.md, on two nodes with one backup.
+// .ci/stages/pages pastes it.
 
 import { once } from 'node:events';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';

@@ -25,7 +25,9 @@ export const PIN = '271828';
 export function missing(...names: readonly string[]): string | undefined {
   const path = (process.env['PATH'] ?? '').split(delimiter);
   const absent = names.filter((name) => !path.some((each) => existsSync(resolve(each, name))));
-  return absent.length === 0 ? undefined : `not installed: ${absent.join(', ')}; see .ci/packages`;
+  return absent.length === 0
+    ? undefined
+    : `not installed: ${absent.join(', ')}; see .ci/stages/packages`;
 }
 
 export class SoftToken {

@@ -1,4 +1,4 @@
-// `akamu cluster balancer`. The real programs run its output in .ci/pages.
+// `akamu cluster balancer`. The real programs run its output in .ci/stages/pages.
 
 import { join } from 'node:path';
 import { test } from 'uvu';

@@ -1,5 +1,5 @@
 // `akamu service install --now` in a scratch root, with a recorder in place of systemctl, and a server
-// that only reports its readiness. .ci/systemd runs the real ones.
+// that only reports its readiness. .ci/stages/systemd runs the real ones.
 
 import { once } from 'node:events';
 import {

@@ -1,4 +1,4 @@
-// .ci/verifiers checks how OpenSSL, GnuTLS and Java enforce these constraints.
+// .ci/stages/verifiers checks how OpenSSL, GnuTLS and Java enforce these constraints.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
