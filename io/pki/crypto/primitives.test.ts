@@ -1,4 +1,4 @@
-import { createHash, createHmac } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { p256, p384, p521 } from '@noble/curves/nist.js';
 import { ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
@@ -211,19 +211,6 @@ test('RFC 4231 §4.7: an HMAC key longer than a block is hashed first', () => {
   } as const;
   for (const hash of ['sha256', 'sha384', 'sha512'] as const) {
     assert.is(toHex(primitives.hmac(hash, key, text)), expected[hash]);
-  }
-});
-
-test('an HMAC of any key and message matches node:crypto', () => {
-  for (const length of [0, 1, 63, 64, 65, 127, 128, 129, 1000, 3968, 4032, 4033, 9000]) {
-    const [key, data] = [new Uint8Array(length).fill(7), new Uint8Array(length).fill(9)];
-    for (const hash of ['sha256', 'sha384', 'sha512'] as const) {
-      const expected = createHmac(hash, key).update(data).digest('hex');
-      assert.is(toHex(primitives.hmac(hash, key, data)), expected);
-      const text = 'ü'.repeat(length);
-      const ofText = createHmac(hash, key).update(text).digest('hex');
-      assert.is(toHex(primitives.hmac(hash, key, text)), ofText);
-    }
   }
 });
 

@@ -3,7 +3,7 @@
 // caches affect speed only.
 // Never here: signing, key generation, randomness, X.509 (injected by the server).
 
-import { hash } from 'node:crypto';
+import { createHmac, hash } from 'node:crypto';
 import { assert } from '../../../core/lib/assert.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Reading } from '../../../core/lib/json.ts';
@@ -71,37 +71,8 @@ export function sha256(data: Uint8Array | string): Uint8Array {
   return bytesOf(hash('sha256', data, 'binary'));
 }
 
-/** Each hash's block size in bytes (FIPS 180-4 §1). */
-const BLOCK_BYTES = { sha256: 64, sha384: 128, sha512: 128 } as const;
-
-/** A scratch buffer reused for every MAC. Longer messages get their own. */
-const SCRATCH: Buffer = Buffer.alloc(4_096);
-
-/**
- * HMAC (RFC 2104 §2) from two one-shot hashes: twice as fast as an Hmac object, with nothing for
- * the garbage collector to finalize. Every request needs two, for its nonce and the next one.
- */
-export function hmac(
-  algorithm: keyof typeof BLOCK_BYTES,
-  key: Uint8Array,
-  data: Uint8Array | string,
-): Uint8Array {
-  const block = BLOCK_BYTES[algorithm];
-  const short = key.length > block ? bytesOf(hash(algorithm, key, 'binary')) : key;
-  const length = block + (typeof data === 'string' ? Buffer.byteLength(data) : data.length);
-  const scratch = length <= SCRATCH.length ? SCRATCH : Buffer.alloc(length);
-  pad(scratch, block, short, 0x36);
-  if (typeof data === 'string') scratch.write(data, block, 'utf8');
-  else scratch.set(data, block);
-  const digest = hash(algorithm, scratch.subarray(0, length), 'binary');
-  pad(scratch, block, short, 0x5c);
-  scratch.write(digest, block, 'latin1');
-  return bytesOf(hash(algorithm, scratch.subarray(0, block + digest.length), 'binary'));
-}
-
-function pad(scratch: Buffer, block: number, key: Uint8Array, byte: number): void {
-  scratch.fill(byte, 0, block);
-  for (let i = 0; i < key.length; i++) scratch[i] = key[i]! ^ byte;
+export function hmac(algorithm: string, key: Uint8Array, data: Uint8Array | string): Uint8Array {
+  return bytesOf(createHmac(algorithm, key).update(data).digest('binary'));
 }
 
 /** Digests are taken as strings, because an off-heap Buffer is costly to allocate and free. */
