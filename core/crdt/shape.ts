@@ -1,6 +1,8 @@
 // Shapes describe the JSON in a register. Each one is both a validator and a TypeScript type.
 // Invariant: an object may have members that its shape does not list, so a newer version can add some.
 
+import { isJsonObject } from '../lib/json.ts';
+
 /** A type guard for JSON from a peer. */
 export type Shape<T> = (value: unknown) => value is T;
 export type TypeOf<S> = S extends Shape<infer T> ? T : never;
@@ -48,20 +50,16 @@ export function list<T>(shape: Shape<T>): Shape<readonly T[]> {
 /** An object with any members, all of one shape. */
 export function dictionary<T>(shape: Shape<T>): Shape<{ readonly [name: string]: T }> {
   return (value): value is { [name: string]: T } => {
-    return isObject(value) && Object.values(value).every(shape);
+    return isJsonObject(value) && Object.values(value).every(shape);
   };
 }
 
 export function object<M extends Members>(members: M): Shape<ObjectOf<M>> {
   const entries = Object.entries(members);
   return (value): value is ObjectOf<M> => {
-    if (!isObject(value)) return false;
+    if (!isJsonObject(value)) return false;
     return entries.every(([name, shape]) => {
       return shape(Object.hasOwn(value, name) ? value[name] : undefined);
     });
   };
-}
-
-function isObject(value: unknown): value is { readonly [name: string]: unknown } {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -174,7 +174,7 @@ export function isSuperseded({ reason }: CaRevocation): boolean {
   return reason === REVOCATION_REASONS.superseded;
 }
 
-function isHold({ reason }: CaRevocation): boolean {
+export function isHold({ reason }: { readonly reason: number }): boolean {
   return reason === REVOCATION_REASONS.certificateHold;
 }
 

@@ -11,8 +11,9 @@ import { skipIf } from '../../../core/testing/skip.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { encode, sequence, setOf, TAG } from '../../pki/der.ts';
 import { DerReader, readDer } from '../../pki/der-reader.ts';
+import { keyIdOf } from '../../pki/x509/issuer.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
-import { type KemSuite, keyIdentifier, ML_KEM_768 } from '../identity/kem.ts';
+import { type KemSuite, ML_KEM_768 } from '../identity/kem.ts';
 import { publicKeyOf, readNodeCertificate } from '../identity/node-certificate.ts';
 import { makeNodeKeys, type NodeKeys, signingKeyOf } from '../identity/node-keys.ts';
 import {
@@ -182,12 +183,12 @@ function certificateOf({ descriptor }: NodeKeys): Uint8Array {
 
 function recipient({ descriptor }: NodeKeys): Parameters<typeof envelop>[1] {
   const publicKey = fromBase64Url(descriptor.kem)!;
-  return { keyId: keyIdentifier(publicKey), publicKey };
+  return { keyId: keyIdOf(publicKey), publicKey };
 }
 
 function privateKey({ kemSeeds }: NodeKeys): { keyId: Uint8Array; secretKey: Uint8Array } {
   const { publicKey, secretKey } = ML_KEM_768.kem.keygen(kemSeeds[0]!);
-  return { keyId: keyIdentifier(publicKey), secretKey };
+  return { keyId: keyIdOf(publicKey), secretKey };
 }
 
 /** The contents of the published ContentInfo, and the key that decrypts it. */

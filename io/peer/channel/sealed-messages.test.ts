@@ -12,7 +12,8 @@ import { WINDOWS } from '../../../core/channel/replay-guard.ts';
 import { type Expected, type SealedHeader, Sessions } from '../../../core/channel/sessions.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { concatBytes, fromBase64Url, toBase64Url } from '../../../core/lib/bytes.ts';
-import { keyIdentifier, ML_KEM_768 } from '../identity/kem.ts';
+import { keyIdOf } from '../../pki/x509/issuer.ts';
+import { ML_KEM_768 } from '../identity/kem.ts';
 import { readNodeCertificate } from '../identity/node-certificate.ts';
 import { makeNodeKeys, type NodeKeys, rotateKemKey, signingKeyOf } from '../identity/node-keys.ts';
 import { AUTH_ENVELOPED_DATA, envelop } from './auth-enveloped-data.ts';
@@ -292,7 +293,7 @@ function signerOf(keys: NodeKeys): Parameters<typeof signContent>[0] {
 
 function recipientOf({ descriptor }: NodeKeys): Parameters<typeof envelop>[1] {
   const publicKey = fromBase64Url(descriptor.kem)!;
-  return { keyId: keyIdentifier(publicKey), publicKey };
+  return { keyId: keyIdOf(publicKey), publicKey };
 }
 
 function bootId(): string {

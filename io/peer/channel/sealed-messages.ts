@@ -9,7 +9,8 @@ import type { SealedHeader } from '../../../core/channel/sessions.ts';
 import { list, optional, string } from '../../../core/crdt/shape.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { equalBytes, fromBase64Url } from '../../../core/lib/bytes.ts';
-import { keyIdentifier, ML_KEM_768 } from '../identity/kem.ts';
+import { keyIdOf } from '../../pki/x509/issuer.ts';
+import { ML_KEM_768 } from '../identity/kem.ts';
 import { isSelfSigned, publicKeyOf, readNodeCertificate } from '../identity/node-certificate.ts';
 import { type NodeKeys, signingKeyOf } from '../identity/node-keys.ts';
 import {
@@ -122,7 +123,7 @@ function signerOf(keys: NodeKeys): Signer {
 function kemKeysOf({ kemSeeds }: NodeKeys): readonly KemPrivateKey[] {
   return kemSeeds.map((seed) => {
     const { publicKey, secretKey } = ML_KEM_768.kem.keygen(seed);
-    return { keyId: keyIdentifier(publicKey), secretKey };
+    return { keyId: keyIdOf(publicKey), secretKey };
   });
 }
 
@@ -130,7 +131,7 @@ function peerOf(descriptor: NodeDescriptor): Peer {
   const certificate = fromBase64Url(descriptor.certificate)!;
   const { spki, keyId } = readNodeCertificate(certificate);
   const publicKey = fromBase64Url(descriptor.kem)!;
-  const kem = { keyId: keyIdentifier(publicKey), publicKey };
+  const kem = { keyId: keyIdOf(publicKey), publicKey };
   return { descriptor, certificate, spki, key: publicKeyOf(spki), keyId, kem };
 }
 

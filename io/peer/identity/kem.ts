@@ -2,7 +2,6 @@
 // wrap, AES-256-GCM (RFC 9936 §2.2.1, RFC 8619, RFC 3565, RFC 5084).
 // Invariant: one suite is one fixed set of algorithms; nothing is negotiated.
 
-import { hash } from 'node:crypto';
 import { type Kem, ML_KEM_768_OID, mlKem768 } from '../../pki/crypto/ml-kem.ts';
 
 export interface KemSuite {
@@ -27,8 +26,3 @@ export const ML_KEM_768: KemSuite = {
   contentOid: '2.16.840.1.101.3.4.1.46',
   contentCipher: 'aes-256-gcm',
 };
-
-/** RFC 7093 §2 method 1: the leftmost 160 bits of SHA-256 over the key bits. */
-export function keyIdentifier(publicKey: Uint8Array): Uint8Array {
-  return new Uint8Array(hash('sha256', publicKey, 'buffer').subarray(0, 20));
-}

@@ -25,7 +25,7 @@ import {
   unsignedInteger,
 } from '../../pki/der.ts';
 import { DerReader, readBitString, readSequence } from '../../pki/der-reader.ts';
-import { keyIdentifier } from './kem.ts';
+import { keyIdOf } from '../../pki/x509/issuer.ts';
 
 const ECDSA_SHA256 = sequence(objectIdentifier('1.2.840.10045.4.3.2'));
 /** The bytes that precede the uncompressed point in a P-256 SubjectPublicKeyInfo. */
@@ -63,7 +63,7 @@ export function makeNodeCertificate(content: CertificateContent, key: KeyObject)
 /** Parses only as far as the key. Throws unless it is a certificate for a P-256 key. */
 export function readNodeCertificate(der: Uint8Array): NodeCertificate {
   const { spki } = partsOf(der);
-  return { der, spki, keyId: keyIdentifier(pointOf(spki)) };
+  return { der, spki, keyId: keyIdOf(pointOf(spki)) };
 }
 
 /** True when the key inside has signed exactly this content. */
@@ -95,7 +95,7 @@ function signedPart(content: CertificateContent, spki: Uint8Array): Uint8Array {
   const extensions = [
     extension('2.5.29.19', true, sequence()),
     extension('2.5.29.15', true, namedBits([0])),
-    extension('2.5.29.14', false, octetString(keyIdentifier(pointOf(spki)))),
+    extension('2.5.29.14', false, octetString(keyIdOf(pointOf(spki)))),
     extension('2.5.29.17', false, sequence(...names)),
   ];
   return sequence(

@@ -4,7 +4,7 @@
 
 import { first } from '../../../crdt/lattice.ts';
 import type { Draft } from '../../../crdt/record.ts';
-import type { Json, JsonObject } from '../../../lib/json.ts';
+import { isJsonObject, type JsonObject } from '../../../lib/json.ts';
 import { CLOCK_GRACE_MS, formatDuration, formatTime } from '../../../lib/time.ts';
 import type { CaPolicy } from '../../ca/policy.ts';
 import { MTC_PROFILE } from '../../issuance-log/contract.ts';
@@ -37,7 +37,7 @@ export function readAutoRenewal(
 ): AutoRenewal | undefined {
   const requested = optionalMember(payload, 'auto-renewal');
   if (offer === undefined || requested === undefined) return undefined;
-  if (!isObject(requested)) throw malformed('"auto-renewal" must be an object');
+  if (!isJsonObject(requested)) throw malformed('"auto-renewal" must be an object');
   for (const name of ['notBefore', 'notAfter']) {
     if (optionalMember(payload, name) === undefined) continue;
     throw malformed(`an order with "auto-renewal" must not include "${name}"`);
@@ -140,10 +140,6 @@ function milliseconds(requested: JsonObject, name: string): number {
     return (seconds as number) * 1000;
   }
   throw malformed(`"${name}" must be a number of seconds`);
-}
-
-function isObject(value: Json): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function malformed(detail: string): Problem {

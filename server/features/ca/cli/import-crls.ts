@@ -1,6 +1,7 @@
 // The parents' CRLs among the files of `akamu ca import`, with a certificate or on their own.
 // Invariant: no CRL is left out without a warning or an error.
 
+import { isHold } from '../../../../core/features/ca/hierarchy.ts';
 import { revocationId } from '../../../../core/features/ca/records.ts';
 import { type Explanation, withContext, withPrefix } from '../../../../core/lib/explanation.ts';
 import { CRL_LABEL } from '../../../../core/lib/pem.ts';
@@ -13,7 +14,6 @@ import { paragraphs } from '../../../cli/layout.ts';
 import { show, warn } from '../../../cli/server-command.ts';
 import {
   importWarnings,
-  isHold,
   type ParentCrl,
   readParentCrl,
   withoutReleasedHolds,

@@ -7,6 +7,7 @@ import { isLoopback, listenText, parseListenAddress } from '../../../../io/addre
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { printable } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
+import { portOf } from '../../../config/node/checks.ts';
 import { caAddresses } from '../../ca/addresses.ts';
 import { CRL_HEALTH } from '../../revocation/crl-health.ts';
 
@@ -309,10 +310,6 @@ function plainRoute(config: Config, acme: Route): Route | undefined {
   const ports = urls.flatMap((url) => (url?.startsWith('http:') ? portOf(new URL(url)) : []));
   const fronts = [...new Set(ports)].filter((port) => !acme.fronts.includes(port));
   return fronts.length === 0 ? undefined : { fronts, back: listener.port };
-}
-
-function portOf({ port, protocol }: URL): number {
-  return Number(port || (protocol === 'https:' ? 443 : 80));
 }
 
 function fileName(host: string): string {

@@ -3,12 +3,11 @@
 // replaces one that clients can use.
 // Never here: signing (root-crl.ts), or storage (history/crl-files.ts).
 
-import { Hierarchy, unlistedSerials } from '../../../../../core/features/ca/hierarchy.ts';
+import { Hierarchy, isHold, unlistedSerials } from '../../../../../core/features/ca/hierarchy.ts';
 import { NO_CA_RECORDS } from '../../../../../core/features/ca/records.ts';
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
 import { isRevocationReason } from '../../../../../core/lib/revocation-reason.ts';
 import { pluralize } from '../../../../../core/lib/time.ts';
-import { REVOCATION_REASONS } from '../../../../../core/lib/x509.ts';
 import {
   type Certificate,
   formatSubject,
@@ -118,10 +117,6 @@ export function withoutReleasedHolds(crl: ParentCrl, others: readonly ParentCrl[
   if (released.size === 0) return crl;
   const revoked = crl.revoked.filter(({ serial }) => !released.has(serial));
   return { ...crl, revoked, isFull: false };
-}
-
-export function isHold({ reason }: { readonly reason: number }): boolean {
-  return reason === REVOCATION_REASONS.certificateHold;
 }
 
 /** Drops each CRL that a later one makes redundant. */
