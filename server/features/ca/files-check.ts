@@ -5,7 +5,7 @@ import { equalBytes } from '../../../core/lib/bytes.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { type Check, check, type Finding } from '../../health/check.ts';
-import type { CaFiles } from './authority/files/create.ts';
+import type { CaFiles } from './authority/files/ca-files.ts';
 import { openKey } from './authority/files/read.ts';
 import { certificatesOf } from './authority/history/derive.ts';
 import type { KeyHistory } from './authority/history/key-history.ts';

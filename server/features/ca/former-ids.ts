@@ -11,7 +11,7 @@ import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { Config } from '../../config/config.ts';
 import type { OpenedCa } from './authority/ca.ts';
 import { isSameIssuer } from './authority/chain/chain.ts';
-import type { KeyCopy } from './authority/files/create.ts';
+import type { KeyCopy } from './authority/files/ca-files.ts';
 import type { CaHistory } from './authority/history/ca-history.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
 import type { ShareFile } from './file-sharer.ts';

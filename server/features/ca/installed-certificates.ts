@@ -7,7 +7,7 @@ import { equalBytes } from '../../../core/lib/bytes.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { Store } from '../../../io/store/store.ts';
-import type { LaterFile } from './authority/files/create.ts';
+import type { LaterFile } from './authority/files/ca-files.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
 import { keyHash } from './authority/history/derive.ts';
 import type { ShareFile } from './file-sharer.ts';

@@ -10,7 +10,7 @@ import type { Signer } from '../../../io/pki/x509/signer.ts';
 import type { Config } from '../../config/config.ts';
 import { buildCa, type OpenedCa } from './authority/ca.ts';
 import { CaError } from './authority/config.ts';
-import type { CaFiles } from './authority/files/create.ts';
+import type { CaFiles } from './authority/files/ca-files.ts';
 import { keyMatchesCertificate, withFileName } from './authority/files/read.ts';
 import type { CaHistory } from './authority/history/ca-history.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';

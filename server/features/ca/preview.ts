@@ -20,7 +20,7 @@ import type { OpenedCa } from './authority/ca.ts';
 import { constraintsIn } from './authority/chain/limits.ts';
 import { nameConstraints, withoutPlaceholders } from './authority/chain/name-constraints.ts';
 import { caPaths } from './authority/config.ts';
-import type { CaFiles } from './authority/files/create.ts';
+import type { CaFiles } from './authority/files/ca-files.ts';
 import { requireSame, requireUnused } from './authority/files/database-match.ts';
 import { matchFiles, requireNeither } from './authority/files/open.ts';
 import { publicHalf } from './authority/files/public-half.ts';

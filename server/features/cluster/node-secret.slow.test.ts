@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import type { ServerNode } from '../../serve/node.ts';
-import type { LaterFile } from '../ca/authority/files/create.ts';
+import type { LaterFile } from '../ca/authority/files/ca-files.ts';
 import { renewalFiles, rootListFile } from '../ca/authority/testing/ceremony.ts';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { readStoredCas } from '../ca/stored.ts';

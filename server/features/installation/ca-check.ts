@@ -15,12 +15,12 @@ import { StoreError } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
 import type { FileCheck, FileWarning } from '../../config/file-settings.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
+import type { CaFiles } from '../ca/authority/files/ca-files.ts';
 import {
   firstSecret,
   readSecretFile,
   secretFileProtection,
 } from '../ca/authority/files/cluster-secret-file.ts';
-import type { CaFiles } from '../ca/authority/files/create.ts';
 import { openKey } from '../ca/authority/files/read.ts';
 import { awaitsClusterData } from '../ca/existing.ts';
 import { type Authorities, missingKeyError } from '../ca/issuers.ts';

@@ -25,7 +25,7 @@ import {
   revocationsIn,
 } from '../authority/changes/proposal.ts';
 import type { AuthorityConfig } from '../authority/config.ts';
-import type { CaFiles } from '../authority/files/create.ts';
+import type { CaFiles } from '../authority/files/ca-files.ts';
 import { type KeyHistory, newRevocations } from '../authority/history/key-history.ts';
 import { fetchImpact, type Plan, unknownImpact } from './plan.ts';
 import { knownCertificates } from './server-state.ts';

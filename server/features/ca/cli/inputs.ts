@@ -10,7 +10,7 @@ import { StoreError } from '../../../../io/store/store.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { warn } from '../../../cli/server-command.ts';
 import { CRL_LABEL } from '../authority/chain/root-crl.ts';
-import type { CaFiles } from '../authority/files/create.ts';
+import type { CaFiles } from '../authority/files/ca-files.ts';
 import type { KeyHistory } from '../authority/history/key-history.ts';
 import { replicatedIds } from '../former-ids.ts';
 import { withJournal } from '../journal.ts';

@@ -14,7 +14,7 @@ import { warn } from '../../../cli/server-command.ts';
 import type { CA_STATE } from '../api/schemas.ts';
 import type { CaState } from '../authority/changes/proposal.ts';
 import { CaError } from '../authority/config.ts';
-import type { CaFiles } from '../authority/files/create.ts';
+import type { CaFiles } from '../authority/files/ca-files.ts';
 import { certificateId, readableCertificates } from '../authority/history/chain-record.ts';
 import { keyHash } from '../authority/history/derive.ts';
 import { uniqueCertificates } from '../authority/history/key-history.ts';

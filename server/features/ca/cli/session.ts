@@ -38,8 +38,8 @@ import {
 } from '../authority/changes/proposal.ts';
 import { tryLeaves } from '../authority/changes/trial-leaves.ts';
 import { type AuthorityConfig, CaError, caPaths } from '../authority/config.ts';
+import type { CaContext, CaFiles } from '../authority/files/ca-files.ts';
 import { firstSecret } from '../authority/files/cluster-secret-file.ts';
-import type { CaContext, CaFiles } from '../authority/files/create.ts';
 import { loadIfPresent } from '../authority/files/open.ts';
 import { openKey } from '../authority/files/read.ts';
 import { saveCertificates, saveKey } from '../authority/files/save.ts';

@@ -10,7 +10,7 @@ import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { openStore } from '../../../node/store.ts';
 import { ServerNode } from '../../../serve/node.ts';
 import { readConfig } from '../../../testing/config.ts';
-import type { LaterFile } from '../../ca/authority/files/create.ts';
+import type { LaterFile } from '../../ca/authority/files/ca-files.ts';
 import { openCa } from '../../ca/authority/testing/open-ca.ts';
 import { plainConfig } from '../../ca/plain-config.ts';
 

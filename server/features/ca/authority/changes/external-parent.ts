@@ -24,7 +24,7 @@ import { findParentChains } from '../chain/chain.ts';
 import { nameConstraints } from '../chain/name-constraints.ts';
 import { validFirst } from '../chain/valid-first.ts';
 import { type AuthorityConfig, CaError } from '../config.ts';
-import type { CaContext } from '../files/create.ts';
+import type { CaContext } from '../files/ca-files.ts';
 import type { CertFile } from '../files/read.ts';
 import { generationsOf, type KeyHistory, latestGeneration } from '../history/key-history.ts';
 import { predatesRotation, unsealKey } from '../history/sealed-key.ts';

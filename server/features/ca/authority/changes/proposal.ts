@@ -26,7 +26,7 @@ import { readParentCrls, receivedAt } from '../chain/parent-crl.ts';
 import { CRL_LABEL } from '../chain/root-crl.ts';
 import { chainErrors } from '../chain/warnings.ts';
 import { CaError } from '../config.ts';
-import type { CaFiles, LaterFile } from '../files/create.ts';
+import type { CaFiles, LaterFile } from '../files/ca-files.ts';
 import { checkIssuing } from '../files/read.ts';
 import { readChainRecords, signChainRecord } from '../history/chain-record.ts';
 import { revocationsOf } from '../history/derive.ts';

@@ -32,7 +32,7 @@ import { type ChainLimits, chainLimits } from '../chain/limits.ts';
 import { nameConstraints } from '../chain/name-constraints.ts';
 import { chainErrors, pathLengthLimit } from '../chain/warnings.ts';
 import { type AuthorityConfig, CaError, caPaths } from '../config.ts';
-import type { CaContext } from '../files/create.ts';
+import type { CaContext } from '../files/ca-files.ts';
 import { requireUnlisted } from '../history/revoked-key.ts';
 import { onlineRootKey } from '../ocsp/root-responder.ts';
 import { CA_KEY_USAGES, floorToSecond, positiveSerial } from '../profile.ts';

@@ -16,7 +16,7 @@ import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
 import { buildAuthority, type CertificateAuthority } from '../ca.ts';
 import { type AuthorityConfig, CaError } from '../config.ts';
-import type { CaContext, CaFiles } from '../files/create.ts';
+import type { CaContext, CaFiles } from '../files/ca-files.ts';
 
 export interface Change {
   readonly current: CaFiles;

@@ -12,7 +12,8 @@ import { findChain } from '../chain/chain.ts';
 import { validFirst } from '../chain/valid-first.ts';
 import { type AuthorityConfig, CaError, type CaPaths, caPaths } from '../config.ts';
 import { crlsInPem } from '../history/crl-files.ts';
-import { type CaContext, type CaFiles, createCa, creationInProgress } from './create.ts';
+import type { CaContext, CaFiles } from './ca-files.ts';
+import { createCa, creationInProgress } from './create.ts';
 import { requireSame } from './database-match.ts';
 import {
   type CertFile,

@@ -5,7 +5,7 @@ import type { CaRecords } from '../../../../../core/features/ca/records.ts';
 import type { Subordinate } from '../../../../../core/features/ca/subordinates.ts';
 import type { ClusterSecret } from '../../../../../io/peer/identity/cluster-secret.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
-import type { KeyCopy, LaterFile } from '../files/create.ts';
+import type { KeyCopy, LaterFile } from '../files/ca-files.ts';
 
 export interface CaHistory {
   /** The IDs that the CA had before its `id` was edited (ca/former-ids.ts). */

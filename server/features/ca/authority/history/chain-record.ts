@@ -19,7 +19,7 @@ import {
   verifySignature,
 } from '../../../../../io/pki/x509/signature-algorithm.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
-import type { LaterFile } from '../files/create.ts';
+import type { LaterFile } from '../files/ca-files.ts';
 import { parseCertificates } from '../files/read.ts';
 
 export interface ChainRecord {

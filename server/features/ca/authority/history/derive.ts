@@ -22,8 +22,8 @@ import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { findParentChains } from '../chain/chain.ts';
 import { type ParentCrl, readParentCrls, withoutReleasedHolds } from '../chain/parent-crl.ts';
 import { CRL_LABEL } from '../chain/root-crl.ts';
+import type { CaFiles, LaterFile } from '../files/ca-files.ts';
 import { firstSecret } from '../files/cluster-secret-file.ts';
-import type { CaFiles, LaterFile } from '../files/create.ts';
 import type { CaHistory } from './ca-history.ts';
 import {
   certificateId,

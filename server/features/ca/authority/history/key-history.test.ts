@@ -15,7 +15,7 @@ import { readConfig } from '../../../../testing/config.ts';
 import { buildPolicy } from '../../../acme/policy.ts';
 import type { OpenedCa } from '../ca.ts';
 import { type AuthorityConfig, CaError } from '../config.ts';
-import type { LaterFile } from '../files/create.ts';
+import type { LaterFile } from '../files/ca-files.ts';
 import { newRootFiles, renewalFiles, rootListFile, switchFiles } from '../testing/ceremony.ts';
 import { openCa } from '../testing/open-ca.ts';
 import { latestGeneration } from './key-history.ts';

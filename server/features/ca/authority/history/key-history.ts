@@ -31,7 +31,7 @@ import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { rootCrlSigner } from '../chain/chain.ts';
 import { servedCrl } from '../chain/parent-crl.ts';
 import { chainWarnings } from '../chain/warnings.ts';
-import type { CaFiles, Replacement } from '../files/create.ts';
+import type { CaFiles, Replacement } from '../files/ca-files.ts';
 import { checkCa, checkIssuing } from '../files/read.ts';
 import type { CaHistory } from './ca-history.ts';
 import { certificateId } from './chain-record.ts';

@@ -11,7 +11,7 @@ import { type Issuer, makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { isInMemory } from '../../../../../io/pki/x509/keys.ts';
 import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import { type AuthorityConfig, CaError, type CaPaths, caPaths } from '../config.ts';
-import type { CaFiles, KeyCopy } from '../files/create.ts';
+import type { CaFiles, KeyCopy } from '../files/ca-files.ts';
 import { publicHalf } from '../files/public-half.ts';
 import { parseCertificates } from '../files/read.ts';
 import type { CaHistory } from './ca-history.ts';

@@ -22,7 +22,7 @@ import { readParentCrl } from '../chain/parent-crl.ts';
 import { CRL_LABEL } from '../chain/root-crl.ts';
 import { CSR_LABEL } from '../changes/external-parent.ts';
 import type { NewFile } from '../changes/proposal.ts';
-import type { LaterFile } from '../files/create.ts';
+import type { LaterFile } from '../files/ca-files.ts';
 import {
   certificateId,
   parseChainRecord,

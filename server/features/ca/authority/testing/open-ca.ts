@@ -3,7 +3,7 @@
 import { NO_CA_RECORDS } from '../../../../../core/features/ca/records.ts';
 import { buildCa, type OpenedCa } from '../ca.ts';
 import type { AuthorityConfig } from '../config.ts';
-import type { CaContext } from '../files/create.ts';
+import type { CaContext } from '../files/ca-files.ts';
 import { openCaFiles } from '../files/open.ts';
 import { withFileName } from '../files/read.ts';
 import type { CaHistory } from '../history/ca-history.ts';

@@ -15,7 +15,7 @@ import { findParentChains } from '../chain/chain.ts';
 import { CRL_LABEL, signRootCrl } from '../chain/root-crl.ts';
 import { filesToPublish, type NewFile, type Proposal } from '../changes/proposal.ts';
 import { type AuthorityConfig, CaError } from '../config.ts';
-import type { LaterFile } from '../files/create.ts';
+import type { LaterFile } from '../files/ca-files.ts';
 import { buildKeyHistory, latestGeneration } from '../history/key-history.ts';
 import { CA_KEY_USAGES, floorToSecond, positiveSerial } from '../profile.ts';
 import { NO_HISTORY } from './open-ca.ts';
