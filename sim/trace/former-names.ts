@@ -89,6 +89,7 @@ const PROBES: { readonly [name: string]: string } = {
     'the cluster was asked before an object that another node has served is shown',
   'a retry found the lease held': 'a lease was refused to a retry',
   'a result arrived after its lease expired': 'a result came after its lease',
+  'a result arrived for a replaced CSR': 'a result came after its lease',
   'an order was handed to the log replicas': 'an order was left to nodes that keep the log',
   'an order got its inclusion proof': 'the log proved the entry of an order',
   'a log replica caught up': 'a node learned what stands in the log',

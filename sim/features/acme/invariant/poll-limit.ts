@@ -20,7 +20,7 @@ export function pollLimit(): Checker {
   const lastPolls = new Map<number, string>();
   const hooks = on({
     ...calm.hooks,
-    // The lease may be any record's, so every validation in progress is exempt.
+    // The mark does not name its authorization, so every validation in progress is exempt.
     mark: (seen) => (seen.name === OUTLASTED ? begunUs.clear() : calm.hooks.mark(seen)),
     call: ({ call, web, atUs }, world) => {
       const { route, ids, poll } = metadataOf(web);
