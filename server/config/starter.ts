@@ -87,6 +87,7 @@ export function starterConfig(answers: Answers): string {
   // In a cluster, the load balancer serves the ports in the URLs.
   const [ownPort, ownPlainPort] = nodeAddress ? [ACME_PORT, PLAIN_PORT] : [port, plainPort];
   const listener = address.includes(':') ? `[${address}]` : address;
+  const crlLine = `crl_url = ${tomlText(`http://${name}${plainSuffix}/ca/default/crl`)}\n`;
   return `# Settings not listed here use their defaults. To see all of them, run:
 # akamu init --full --config full.toml
 
@@ -94,7 +95,7 @@ listen_addr = ${tomlText(`${listener}:${ownPort}`)}
 base_url = ${tomlText(`https://${name}${acmeSuffix}`)}
 ${isTrial ? '' : plainListener(`${listener}:${ownPlainPort}`)}
 [[ca]]
-${nameLines(answers)}${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : `crl_url = ${tomlText(`http://${name}${plainSuffix}/ca/default/crl`)}\n`}
+${nameLines(answers)}${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : crlLine}
 # Certificate lifetime. ACME clients renew automatically.
 #validity_days = 90
 

@@ -106,6 +106,7 @@ export function renderDialog(dialog: {
 }): Html {
   const { id, button, confirm = button, title, text, call, preview, fields, kind } = dialog;
   const variant = kind === 'destructive' ? 'grave' : 'strong';
+  const previewButton = preview && html`<button data-preview="${preview}">Preview</button> `;
   return html`<button type="button" class="${kind === 'plain' ? '' : variant}" data-open="${id}">${button}</button>
 <dialog id="${id}" aria-labelledby="${id}-title">
 <form data-call="${call}"${dialog.needsPreview && html` data-needs-preview="${preview}"`}>
@@ -114,7 +115,7 @@ export function renderDialog(dialog: {
 ${fields}
 <div role="alert"></div>
 <output></output>
-<div class="acts"><button class="${variant}">${confirm}</button> ${preview && html`<button data-preview="${preview}">Preview</button> `}<button type="button" data-close>Cancel</button></div>
+<div class="acts"><button class="${variant}">${confirm}</button> ${previewButton}<button type="button" data-close>Cancel</button></div>
 </form>
 </dialog>`;
 }

@@ -55,5 +55,6 @@ function navigation(pages: readonly ConsolePage[], viewer: Viewer): readonly Htm
 
 function searchBox({ path, search }: ConsolePage): Html {
   if (search === undefined) return html``;
-  return html`<form class="find" action="${UI}${path}" role="search"><input type="search" name="find" aria-label="${search.label}" placeholder="${search.placeholder}"></form>`;
+  const input = html`<input type="search" name="find" aria-label="${search.label}" placeholder="${search.placeholder}">`;
+  return html`<form class="find" action="${UI}${path}" role="search">${input}</form>`;
 }

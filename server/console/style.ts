@@ -61,7 +61,10 @@ nav span { margin: 1rem .6rem .2rem; font-size: .75rem; font-weight: 600; color:
 .heading.section { margin: 1.6rem 0 .6rem; }
 .heading h2, .heading > .acts { margin: 0; }
 .parent::before { content: "‹ "; }
-.entry { max-width: 28rem; margin: 4rem auto; padding: 1.8rem; border: 1px solid var(--line); border-radius: .6rem; background: var(--card); overflow-wrap: anywhere; }
+.entry {
+  max-width: 28rem; margin: 4rem auto; padding: 1.8rem; border: 1px solid var(--line); border-radius: .6rem;
+  background: var(--card); overflow-wrap: anywhere;
+}
 .entry h1 { margin: .8rem 0; }
 .sso { display: grid; margin: 1.2rem 0; padding-bottom: 1.4rem; border-bottom: 1px solid var(--line); }
 `;
@@ -109,7 +112,10 @@ dialog::backdrop { background: rgb(0 0 0 / .5); }
 dialog h2 { margin-top: 0; font-size: 1.1rem; }
 dialog label, .entry label { display: block; margin: .8rem 0; }
 dialog label input:not([type=checkbox]), dialog label select, .entry label input { display: block; width: 100%; margin: .2rem 0; }
-dialog textarea { display: block; width: 100%; height: auto; margin: .2rem 0; padding: .4rem .7rem; font: .75rem/1.4 ui-monospace, monospace; resize: vertical; }
+dialog textarea {
+  display: block; width: 100%; height: auto; margin: .2rem 0; padding: .4rem .7rem;
+  font: .75rem/1.4 ui-monospace, monospace; resize: vertical;
+}
 dialog input[type=file] { height: auto; padding: 0; border: 0; border-radius: 0; }
 dialog .row { display: flex; flex-wrap: wrap; gap: 0 .8rem; }
 dialog .row label { flex: 1 1 7rem; margin: 0; }
@@ -153,7 +159,10 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 .nodes i { display: inline-block; width: .5rem; height: .5rem; margin-right: .4rem; border-radius: 50%; background: var(--calm); }
 .nodes .warn { background: var(--warn); }
 .nodes .bad { background: var(--alarm); }
-.state { display: inline-block; padding: 0 .5rem; border-radius: 1rem; background: var(--line); font-size: .78rem; font-weight: 500; line-height: 1.25rem; letter-spacing: 0; white-space: nowrap; }
+.state {
+  display: inline-block; padding: 0 .5rem; border-radius: 1rem; background: var(--line); font-size: .78rem;
+  font-weight: 500; line-height: 1.25rem; letter-spacing: 0; white-space: nowrap;
+}
 :is(h1, h2) .state { margin-left: .3rem; vertical-align: middle; }
 .state.good { background: var(--good-soft); color: var(--accent); }
 .state.warn { background: var(--warn-soft); color: var(--warn); }
@@ -267,7 +276,10 @@ const NARROW = `
   .cards tr { display: block; padding: .6rem .9rem; }
   .cards th[aria-sort] { padding: 0; }
   .cards tr + tr, .cards thead:has([aria-sort]) + tbody { border-top: 1px solid var(--line); }
-  .table .cards td[class] { display: flex; width: auto; min-width: 0; max-width: none; padding: .08rem 0; border: 0; text-align: left; white-space: normal; overflow-wrap: break-word; }
+  .table .cards td[class] {
+    display: flex; width: auto; min-width: 0; max-width: none; padding: .08rem 0; border: 0; text-align: left;
+    white-space: normal; overflow-wrap: break-word;
+  }
   .cards td > div { min-width: 0; }
   .cards td::before { content: attr(data-title); flex: 0 0 6.7rem; color: var(--soft); }
   .cards td:first-child::before, .cards td[data-title=""]::before, .table .cards td[class]:empty { display: none; }

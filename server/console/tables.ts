@@ -46,7 +46,8 @@ export function renderTable(
 function renderHeader([title, look, order]: ColumnSpec): Html {
   if (order === undefined) return html`<th scope="col" class="${look}">${title}</th>`;
   const [sort, arrow] = order.isAscending ? ['ascending', '↑'] : ['descending', '↓'];
-  return html`<th scope="col" class="${look}" aria-sort="${sort}"><a href="${order.reverseHref}" title="Reverse the order">${title} <span aria-hidden="true">${arrow}</span></a></th>`;
+  const link = html`<a href="${order.reverseHref}" title="Reverse the order">${title} <span aria-hidden="true">${arrow}</span></a>`;
+  return html`<th scope="col" class="${look}" aria-sort="${sort}">${link}</th>`;
 }
 
 /** One page of a search. `noun` is what was searched for, in the plural. */

@@ -87,7 +87,8 @@ function auditPage(found: Page<AuditLine>, viewer: Viewer, cluster?: { names?: N
     html`<time datetime="${event.at}">${event.at.replace('T', ' ').slice(0, 19)}</time>`,
     html`<span title="${node}">${writerName(node, names)}</span>`,
   ]);
-  return html`${heading('Audit log', { lead: html`Events from every node. To check that none was changed or removed, run: ${renderCommand('akamu audit verify')}` })}
+  const lead = html`Events from every node. To check that none was changed or removed, run: ${renderCommand('akamu audit verify')}`;
+  return html`${heading('Audit log', { lead })}
 ${renderTabs(viewer, 'Actors', 'chain', TABS, currentTab(query))}
 ${filterForm(
   html`<input type="hidden" name="chain" value="${query.get('chain') ?? ''}">`,

@@ -44,7 +44,8 @@ const TITLES: readonly (readonly [section: RegExp, title: string])[] = [
 export function settingsPage({ shared = [] }: { readonly shared?: readonly SharedValue[] }): Html {
   const changed = shared.filter(({ isDefault }) => !isDefault);
   const unchanged = shared.filter(({ isDefault }) => isDefault);
-  return html`${heading('Settings', { lead: html`The shared settings in effect on this node, without secrets. To change one, edit the config file on every node and run: ${renderCommand('akamu reload')}` })}
+  const fix = html`To change one, edit the config file on every node and run: ${renderCommand('akamu reload')}`;
+  return html`${heading('Settings', { lead: html`The shared settings in effect on this node, without secrets. ${fix}` })}
 <h2>Changed from the defaults</h2>
 ${changed.length === 0 ? empty('Every shared setting has its default value.') : renderSections(changed, true)}
 <h2>Defaults</h2>
@@ -58,7 +59,8 @@ function renderSections(values: readonly SharedValue[], isOpen: boolean): Html {
     sections.set(each.section, [...(sections.get(each.section) ?? []), row]);
   }
   return html`<div class="choices settings">${[...sections].map(([name, rows]) => {
-    return html`<details${isOpen ? html` open` : undefined}><summary>${titleOf(name)} <span class="note mono">${name}</span></summary><dl class="facts">${rows}</dl></details>`;
+    const summary = html`<summary>${titleOf(name)} <span class="note mono">${name}</span></summary>`;
+    return html`<details${isOpen ? html` open` : undefined}>${summary}<dl class="facts">${rows}</dl></details>`;
   })}</div>`;
 }
 

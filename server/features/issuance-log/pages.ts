@@ -33,8 +33,9 @@ function logPage(status: LogStatus | NoLog, viewer: Viewer, cluster?: { names?: 
 <p class="notice">${status.fault}</p>`;
   }
   if (!status.isOn) {
+    const settings = html`<code>enabled = true</code> and <code>trust_anchor_id</code> in the <code>[mtc]</code> section`;
     return html`${heading(TITLE)}
-${empty(html`The issuance log is off. To turn it on, set <code>enabled = true</code> and <code>trust_anchor_id</code> in the <code>[mtc]</code> section of the config file. See <code>docs/topics/issuance-log.md</code>.`)}`;
+${empty(html`The issuance log is off. To turn it on, set ${settings} of the config file. See <code>docs/topics/issuance-log.md</code>.`)}`;
   }
   return html`${heading(TITLE, { lead: html`An append-only record of every certificate issued. To check it, run: ${renderCommand('akamu log verify')}` })}
 <div id="live" data-live="${REFRESH_SECS}">
@@ -57,7 +58,8 @@ function progressOf({ size, waiting, isCounting, stopped, signed }: LogStatus): 
           ['Signed by this node', signed.atMs === null ? null : dateTime(signed.atMs)],
           ['Root hash', mono(signed.hash)],
         ]);
-  return html`${stopped === null ? undefined : html`<p class="notice"><b>The log is stalled. Certificates are still being issued.</b> <span class="detail">${stopped}</span></p>`}
+  const headline = html`<b>The log is stalled. Certificates are still being issued.</b>`;
+  return html`${stopped === null ? undefined : html`<p class="notice">${headline} <span class="detail">${stopped}</span></p>`}
 <div class="tiles">
 <div class="tile${stopped === null ? '' : ' alarm'}"><span>Status</span><b>${stopped === null ? 'Running' : 'Stalled'}</b></div>
 <div class="tile"><span>Entries</span><b>${number(size)}</b></div>

@@ -64,11 +64,15 @@ function tiles({ valid, accounts, overdue = 0, missed = 0, days }: Statistics): 
   const issued = days.reduce((sum, each) => sum + each.issued, 0);
   return html`<div class="tiles">
 <a class="tile" href="${UI}/certificates?state=valid"><span>Valid certificates</span><b>${number(valid)}</b></a>
-<a class="tile${overdue > 0 ? ' alarm' : ''}" href="${UI}/certificates?renewal=overdue&amp;soonest=true"><span>Overdue for renewal</span><b>${number(overdue)}</b></a>
-<a class="tile${missed > 0 ? ' alarm' : ''}" href="${UI}/certificates?renewal=missed"><span>Expired unrenewed in the last ${MISSED_DAYS} days</span><b>${number(missed)}</b></a>
+${alarmTile('Overdue for renewal', overdue, 'renewal=overdue&soonest=true')}
+${alarmTile(`Expired unrenewed in the last ${MISSED_DAYS} days`, missed, 'renewal=missed')}
 <div class="tile"><span>Issued in the last 30 days</span><b>${number(issued)}</b></div>
 <a class="tile" href="${UI}/accounts"><span>Accounts</span><b>${number(accounts)}</b></a>
 </div>`;
+}
+
+function alarmTile(title: string, count: number, query: string): Html {
+  return html`<a class="tile${count > 0 ? ' alarm' : ''}" href="${UI}/certificates?${query}"><span>${title}</span><b>${number(count)}</b></a>`;
 }
 
 function expiryPlot({ weeks }: Statistics): Html {

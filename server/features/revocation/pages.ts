@@ -35,17 +35,21 @@ function recallsPage({ items }: { readonly items: readonly RecallItem[] }, viewe
   const rows = items.map((item) => {
     const { id, atMs, total, waiting, replaced, revoked, revokeMs, isOver } = item;
     const canEnd = !isOver && waiting > 0 && may(viewer, 'POST /admin/recalls/{recall}/end');
+    const bar = html`<progress max="${Math.max(1, total)}" value="${total - waiting}"></progress>`;
     return [
       html`${mono(id)} <span class="detail">Started ${day(atMs)}</span>`,
       statusOf(item),
-      html`<progress max="${Math.max(1, total)}" value="${total - waiting}"></progress> <span class="detail">${countLink(id, waiting, 'waiting')} of ${countLink(id, total)} waiting</span>`,
+      html`${bar} <span class="detail">${countLink(id, waiting, 'waiting')} of ${countLink(id, total)} waiting</span>`,
       countLink(id, replaced, 'replaced'),
       countLink(id, revoked, 'revoked'),
       revokeMs === undefined || isOver ? 'None' : dateTime(revokeMs),
       canEnd ? ending(id) : '',
     ];
   });
-  return html`${heading('Recalls', { lead: html`A recall asks ACME clients to renew certificates now, and can revoke the old ones later. It cannot notify EST devices, workloads or people. Start one with: ${renderCommand('akamu recall start')}` })}
+  const about =
+    'A recall asks ACME clients to renew certificates now, and can revoke the old ones later. It cannot notify EST devices, workloads or people.';
+  const lead = html`${about} Start one with: ${renderCommand('akamu recall start')}`;
+  return html`${heading('Recalls', { lead })}
 <div id="live" data-live="${REFRESH_SECS}">
 ${rows.length === 0 ? empty('No recalls.') : renderTable(COLUMNS, rows)}
 </div>`;

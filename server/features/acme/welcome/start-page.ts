@@ -154,12 +154,15 @@ ${choices(languageAdvice(file))}`;
 
 function aboutClients(config: Config): Html {
   const { externalAccountRequired, httpValidationPort } = config.server;
+  const intro =
+    'Once the host trusts the root certificate, any ACME client can get certificates. Scheduled renewals use the same trust store, so they need no extra environment variables.';
+  const credentials = html`a key ID (<code>${BLANKS.keyId}</code>) and an HMAC key (<code>${BLANKS.key}</code>)`;
   return html`<h2>2. Get a certificate</h2>
-<p>Once the host trusts the root certificate, any ACME client can get certificates. Scheduled renewals use the same trust store, so they need no extra environment variables.</p>
+<p>${intro}</p>
 <p>Replace <code>${NAME}</code> with your server’s hostname. The CA connects to it on port ${httpValidationPort} to verify that you control the name.</p>
 ${
   externalAccountRequired
-    ? html`<p>This CA requires external account binding (EAB). Ask your CA administrator for a key ID (<code>${BLANKS.keyId}</code>) and an HMAC key (<code>${BLANKS.key}</code>).</p>`
+    ? html`<p>This CA requires external account binding (EAB). Ask your CA administrator for ${credentials}.</p>`
     : undefined
 }
 ${choices(clients(config))}`;
@@ -188,8 +191,10 @@ ${
 </section>
 `,
   );
+  const intro =
+    'To get another kind of certificate, give your client the name of a profile, or use that profile’s directory URL. Some profiles may be limited to certain accounts or names.';
   return html`<h2>Certificate profiles</h2>
-<p>To get another kind of certificate, give your client the name of a profile, or use that profile’s directory URL. Some profiles may be limited to certain accounts or names.</p>
+<p>${intro}</p>
 ${sections}`;
 }
 

@@ -11,7 +11,9 @@ export async function refuseSubordinate(server: AdminServer, text: string): Prom
     const [found] = matchSerial(text, ca.subordinates ?? []);
     if (found === undefined) continue;
     const { serial, subject, state } = found;
-    const changes = `\nTo renew it: akamu ca sign CSR${caOption(ca)} --replaces ${serial}\nTo revoke it with the root key: akamu ca root-list${caOption(ca)} --revoke ${serial}`;
+    const changes =
+      `\nTo renew it: akamu ca sign CSR${caOption(ca)} --replaces ${serial}` +
+      `\nTo revoke it with the root key: akamu ca root-list${caOption(ca)} --revoke ${serial}`;
     throw new AdminFailure(
       `${serial} is the ${state} subordinate CA ${quote(subject)}\n` +
         `To see it: akamu ca show${caOption(ca)}${state === 'revoked' ? '' : changes}`,

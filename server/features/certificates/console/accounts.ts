@@ -41,7 +41,9 @@ export function accountsPage(found: Page<AccountItem>, viewer: Viewer): Html {
     mono(item.id),
     day(item.createdMs),
   ]);
-  return html`${heading('Accounts', { lead: 'Each ACME client creates an account before it orders certificates. Devices, workloads and people get one when they enroll.' })}
+  const lead =
+    'Each ACME client creates an account before it orders certificates. Devices, workloads and people get one when they enroll.';
+  return html`${heading('Accounts', { lead })}
 ${filterForm(
   searchField(query, 'contact', 'Contact or token subject', 'ops@example.com'),
   searchField(query, 'address', 'Client address', '10.0.0.7'),
@@ -62,6 +64,7 @@ function holderOf(account: AccountItem): string {
 export function accountPage(account: AccountDetails, viewer: Viewer): Html {
   const { id, state, contact, createdMs, binding, enrollment, thumbprint, certificates } = account;
   const own = encodeURIComponent(id);
+  const listUrl = `${UI}/certificates?account=${own}`;
   const canDeactivate =
     state === 'valid' && may(viewer, 'POST /admin/accounts/{account}/deactivate');
   const actions = canDeactivate ? deactivation(own, account) : undefined;
@@ -77,7 +80,7 @@ ${renderDetails([
   ['Key thumbprint', enrollment ? null : copyable(thumbprint, 'key thumbprint')],
   [
     'Certificates',
-    html`<a href="${UI}/certificates?account=${own}&amp;state=valid">${number(certificates)} valid</a> · <a href="${UI}/certificates?account=${own}">View all</a>`,
+    html`<a href="${listUrl}&amp;state=valid">${number(certificates)} valid</a> · <a href="${listUrl}">View all</a>`,
   ],
   [
     'Orders',

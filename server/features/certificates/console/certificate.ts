@@ -60,11 +60,11 @@ ${chainPem && pemLink('Download chain', `${serial}-chain.pem`, chainPem)}
 ${renewalDialogs(certificate, caList?.items ?? [], viewer)}
 ${canRevoke ? revocation(certificate, others) : undefined}`;
   return html`${heading(namesText(shownNames(certificate), 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
-${revokedMs === null ? undefined : html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}. Reason: ${reason ?? 'unspecified'}.${renderHolderNotes(others)}</p>`}
+${revokedMs === null ? undefined : revokedNotice(revokedMs, reason ?? 'unspecified', others)}
 ${recall && recallNotice(recall)}
 ${others?.sameKey && sameKeyNotice(others.sameKey)}
 ${state === 'untrusted' ? html`<p class="notice"><b>Untrusted:</b> part of the chain that it was issued with is revoked, withdrawn or expired.</p>` : undefined}
-${coverageGap && html`<p class="notice"><b>The old CA may have revoked this certificate:</b> ${coverageGap}. <span class="detail">Akamu treats it as valid. Import a fresh CRL from the old CA, revoke the certificate, or vouch for it: ${renderCommand('akamu cert vouch')}</span></p>`}
+${coverageGap && coverageNotice(coverageGap)}
 ${renderDetails(contentsOf(certificate, viewer))}
 ${others?.sameKey && renderSameKey(others.sameKey)}
 ${renderSameHolder(others)}
@@ -73,6 +73,16 @@ ${renderSharedName(others)}
 ${renderDetails(issuanceOf(certificate, viewer))}
 <h2>PEM</h2>
 <pre tabindex="0">${pemText(pem)}</pre>`;
+}
+
+function revokedNotice(atMs: number, reason: string, others: SameHolder | undefined): Html {
+  return html`<p class="notice"><b>Revoked</b> on ${dateTime(atMs)}. Reason: ${reason}.${renderHolderNotes(others)}</p>`;
+}
+
+function coverageNotice(gap: string): Html {
+  const fix = html`Import a fresh CRL from the old CA, revoke the certificate, or vouch for it: ${renderCommand('akamu cert vouch')}`;
+  const detail = html`<span class="detail">Akamu treats it as valid. ${fix}</span>`;
+  return html`<p class="notice"><b>The old CA may have revoked this certificate:</b> ${gap}. ${detail}</p>`;
 }
 
 function recallNotice(recall: CertificateRecall): Html {

@@ -70,9 +70,12 @@ export function certificatesPage(found: CertificateList, viewer: Viewer, caList?
     const { serial, issuedMs, notAfterMs, recall } = item;
     const names = shownNames(item);
     const isPartial = item.matchedName === null && !query.get('name')?.includes('*');
+    const matchNote = isPartial ? html` <span class="note">partial match</span>` : undefined;
+    const recallNote =
+      recall && html` <span class="detail recall">${revocationText(recall)}</span>`;
     return [
       html`<a href="${UI}/certificates/${encodeURIComponent(serial)}" title="${names.join(', ')}">${namesText(names) || serial}</a>`,
-      html`${statusBadge(item)}${isPartial ? html` <span class="note">partial match</span>` : undefined}${recall && html` <span class="detail recall">${revocationText(recall)}</span>`}`,
+      html`${statusBadge(item)}${matchNote}${recallNote}`,
       mono(shortSerial(serial)),
       day(issuedMs),
       html`${day(notAfterMs)} ${relative(notAfterMs, viewer.nowMs)}`,
@@ -88,7 +91,9 @@ ${results}`;
 
 export function statusBadge({ state, renewed, coverageGap, recall }: CertificateItem): Html {
   const status = coverageGap === undefined ? badge(state) : badge('may be revoked', 'warn');
-  return html`${status}${recall && html` ${badge('recalled', 'warn')}`}${(state === 'valid' || state === 'untrusted') && renewed ? html` <span class="note">renewed</span>` : undefined}`;
+  const isRenewed = (state === 'valid' || state === 'untrusted') && renewed;
+  const note = isRenewed ? html` <span class="note">renewed</span>` : undefined;
+  return html`${status}${recall && html` ${badge('recalled', 'warn')}`}${note}`;
 }
 
 /** The search index is sorted by expiry alone. */

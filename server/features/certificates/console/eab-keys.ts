@@ -67,6 +67,7 @@ function grantList(grants: readonly string[], hasEnded: boolean): Html {
 }
 
 function creation(): Html {
+  const grants = html`<input name="grants:texts" placeholder="Optional: *.lab.example.com, 10.0.0.0/24" autocomplete="off" spellcheck="false">`;
   return renderDialog({
     id: 'create',
     kind: 'primary',
@@ -75,7 +76,7 @@ function creation(): Html {
     text: 'The key works on every node. Its HMAC key is shown only once.',
     call: 'POST /admin/eab',
     fields: html`<label>Key ID <input name="kid" maxlength="200" pattern="[!-~]+" placeholder="Random if left empty" autocomplete="off"></label>
-<label>Names granted without a challenge <input name="grants:texts" placeholder="Optional: *.lab.example.com, 10.0.0.0/24" autocomplete="off" spellcheck="false"></label>
+<label>Names granted without a challenge ${grants}</label>
 <label>Imposed profile <input name="profile" maxlength="64" placeholder="Optional" autocomplete="off" spellcheck="false"></label>
 <label><input type="checkbox" name="shared:flag" value="true"> Shared: any number of accounts can use this key</label>`,
   });

@@ -25,7 +25,8 @@ export function renderAccess(holder: Enrolled): Html {
 export function renderSharedName(others: SameHolder | undefined): Html | undefined {
   if (others?.sharedName === undefined) return undefined;
   const query = new URLSearchParams({ exactName: others.sharedName, state: 'valid' });
-  return html`<p class="note">Another valid certificate has <a href="${UI}/certificates?${String(query)}">the same name</a>, and may belong to this holder.</p>`;
+  const link = html`<a href="${UI}/certificates?${String(query)}">the same name</a>`;
+  return html`<p class="note">Another valid certificate has ${link}, and may belong to this holder.</p>`;
 }
 
 export function renderSameHolder(others: SameHolder | undefined): Html | undefined {

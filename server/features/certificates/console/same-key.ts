@@ -12,7 +12,8 @@ import type { SameKey } from '../queries/same-key.ts';
 
 export function sameKeyNotice({ items, isCapped, command }: SameKey): Html {
   const count = `${isCapped ? 'over ' : ''}${pluralize(items.length, 'valid certificate')}`;
-  return html`<p class="notice"><b>The compromised key is also in ${count},</b> listed on this page. <span class="detail">Revoke all certificates with this key: ${renderCommand(command)}</span></p>`;
+  const fix = html`<span class="detail">Revoke all certificates with this key: ${renderCommand(command)}</span>`;
+  return html`<p class="notice"><b>The compromised key is also in ${count},</b> listed on this page. ${fix}</p>`;
 }
 
 export function renderSameKey({ items }: SameKey): Html {

@@ -18,7 +18,8 @@ const FORMATS: readonly (readonly [KeyFormat, string])[] = [
   ['pkcs12-legacy', 'PKCS#12 for old devices (3DES)'],
 ];
 
-const CSR = html`<label>CSR <textarea name="csr" rows="5" wrap="off" required spellcheck="false" placeholder="-----BEGIN CERTIFICATE REQUEST-----"></textarea></label>
+const CSR_TEXT = html`<textarea name="csr" rows="5" wrap="off" required spellcheck="false" placeholder="-----BEGIN CERTIFICATE REQUEST-----"></textarea>`;
+const CSR = html`<label>CSR ${CSR_TEXT}</label>
 <label>Or load it from a file <input type="file" data-into="csr"></label>`;
 const COMMON_NAME = html`<label>Common name, if the profile allows one <input name="commonName" placeholder="Jane Doe" autocomplete="off"></label>`;
 

@@ -58,12 +58,13 @@ const DIGESTS: ReadonlyMap<string, string> = new Map([
 /** Null in single-node mode. */
 export function clusterPage(status: ClusterStatus | null): Html {
   if (status === null) {
+    const fix = html`For high availability, add a <code>[gossip]</code> section to its config file. Then, on another machine, run: ${renderCommand('akamu cluster join')}`;
     return html`${heading('Cluster')}
-${empty(html`This node runs in single-node mode. For high availability, add a <code>[gossip]</code> section to its config file. Then, on another machine, run: ${renderCommand('akamu cluster join')}`)}`;
+${empty(html`This node runs in single-node mode. ${fix}`)}`;
   }
   const health = healthOf(status);
   const rows = health.nodes.map(({ name, url, version, text, tone, member }, at) => [
-    html`<b title="${at === 0 ? status.node : member?.node}">${name}</b> <span class="note">${at === 0 ? 'this node' : ''}</span><span class="detail" title="${url}">${name === hostOf(url) ? '' : hostOf(url)}</span>`,
+    nodeCell(name, url, at === 0 ? status.node : member?.node, at === 0),
     badge(text, tone),
     version ?? '–',
     ...(member === undefined ? ['', '', '', '', ''] : cellsOf(member)),
@@ -108,13 +109,22 @@ export function clusterSummary(status: ClusterStatus | null | undefined): Html {
 </section>`;
 }
 
+function nodeCell(name: string, url: string, id: string | undefined, isSelf: boolean): Html {
+  const host = html`<span class="detail" title="${url}">${name === hostOf(url) ? '' : hostOf(url)}</span>`;
+  return html`<b title="${id}">${name}</b> <span class="note">${isSelf ? 'this node' : ''}</span>${host}`;
+}
+
 function verdictOf({ verdict }: Health): Html {
   return badge(verdict, VERDICT_TONES[verdict]);
 }
 
 function problemList(problems: readonly Problem[]): Html | undefined {
   if (problems.length === 0) return undefined;
-  return html`<ul class="notice plain">${problems.map((each) => html`<li>${each.text}${each.details?.map((line) => html`<span class="detail">${line}</span>`)}${fixLine(each)}</li>`)}</ul>`;
+  const items = problems.map((each) => {
+    const details = each.details?.map((line) => html`<span class="detail">${line}</span>`);
+    return html`<li>${each.text}${details}${fixLine(each)}</li>`;
+  });
+  return html`<ul class="notice plain">${items}</ul>`;
 }
 
 function fixLine({ fix, command }: Problem): Html | undefined {
