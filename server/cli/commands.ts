@@ -27,7 +27,10 @@ export function builtInCommands(commands: () => readonly Command[]): readonly Co
       options: [
         {
           name: 'wait',
-          doc: 'Wait for up to a minute, or for as long as the node downloads data, and show the progress. Also wait for the issuance log to change its voters. A strict node that reaches no peer passes with a warning.',
+          doc:
+            'Wait for up to a minute, or for as long as the node downloads data, and show the ' +
+            'progress. Also wait for the issuance log to change its voters. A strict node that ' +
+            'reaches no peer passes with a warning.',
         },
         SERVER_CONFIG,
         JSON_OPTION,

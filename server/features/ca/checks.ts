@@ -37,7 +37,9 @@ const validity = check({
     'ca-expiring': {
       severity: 'warning',
       scope: 'cluster',
-      doc: 'A CA certificate expires within 180 days, or sooner than a new certificate with the full `validity_days` would. [Renew it](../guide/keys.md#renew-the-intermediate).',
+      doc:
+        'A CA certificate expires within 180 days, or sooner than a new certificate with the ' +
+        'full `validity_days` would. [Renew it](../guide/keys.md#renew-the-intermediate).',
     },
     'ca-expired': {
       severity: 'error',
@@ -69,13 +71,19 @@ const changes = check<ChangeCode>({
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'A key was added to the CA on another node, and this node does not have it. [Copy it here](rollover.md#replace-a-key-without-replicating-it), list it in `next_key_files`, and reload.',
+      doc:
+        'A key was added to the CA on another node, and this node does not have it. ' +
+        '[Copy it here](rollover.md#replace-a-key-without-replicating-it), list it in ' +
+        '`next_key_files`, and reload.',
     },
     'ca-key-waiting': {
       severity: 'warning',
       scope: 'cluster',
       canBeTransient: true,
-      doc: 'A new CA key is not in use yet, because some nodes do not have it. [Copy it](rollover.md#replace-a-key-without-replicating-it) to the nodes that the finding names.',
+      doc:
+        'A new CA key is not in use yet, because some nodes do not have it. ' +
+        '[Copy it](rollover.md#replace-a-key-without-replicating-it) to the nodes that the ' +
+        'finding names.',
     },
   },
   run: ({ config, authorities, caWatch }) =>

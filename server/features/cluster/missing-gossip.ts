@@ -11,7 +11,9 @@ export const MISSING_GOSSIP_CHECK: Check = check({
     'gossip-missing': {
       severity: 'error',
       scope: 'node',
-      doc: 'The database lists other nodes, but the config file has no `[gossip]` section. Put it back, unless this is a [rehearsal](../guide/backup.md#rehearse-a-restore).',
+      doc:
+        'The database lists other nodes, but the config file has no `[gossip]` section. Put it ' +
+        'back, unless this is a [rehearsal](../guide/backup.md#rehearse-a-restore).',
     },
   },
   needs: 'running',
@@ -29,7 +31,11 @@ export const MISSING_GOSSIP_CHECK: Check = check({
         code: 'gossip-missing',
         message: `Node ${own ?? self.name} belongs to a cluster but runs without [gossip], so it misses the other nodes' accounts and revocations`,
         details: [`other nodes: ${others.sort().join(', ')}`],
-        fix: 'if this is a rehearsal copy, do nothing: a copy must never get [gossip]. Otherwise put the section back, and restart the node. If the other nodes are permanently gone, restart with an empty [gossip] section, and then remove the nodes that akamu cluster status lists as unreachable',
+        fix:
+          'if this is a rehearsal copy, do nothing: a copy must never get [gossip]. Otherwise ' +
+          'put the section back, and restart the node. If the other nodes are permanently gone, ' +
+          'restart with an empty [gossip] section, and then remove the nodes that ' +
+          'akamu cluster status lists as unreachable',
       },
     ];
   },

@@ -27,7 +27,10 @@ const issuers = check({
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'The node cannot load the keys of a [token issuer](tokens.md#the-issuers-keys), so people cannot log in, and workloads get 503, at once or when its copy is too old. ACME still works.',
+      doc:
+        'The node cannot load the keys of a [token issuer](tokens.md#the-issuers-keys), so ' +
+        'people cannot log in, and workloads get 503, at once or when its copy is too old. ACME ' +
+        'still works.',
     },
   },
   // An issuer that hangs must delay neither the start nor every status request.
@@ -58,7 +61,10 @@ function renewalCheck(): Check {
       'devices-cannot-renew': {
         severity: 'warning',
         scope: 'cluster',
-        doc: 'The config no longer allows the names, profile or CA of some EST devices, so their next renewal will be refused. See [Keep devices renewing](est.md#keep-devices-renewing).',
+        doc:
+          'The config no longer allows the names, profile or CA of some EST devices, so their ' +
+          'next renewal will be refused. See ' +
+          '[Keep devices renewing](est.md#keep-devices-renewing).',
       },
     },
     isCostly: true,

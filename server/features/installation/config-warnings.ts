@@ -17,7 +17,10 @@ export const CONFIG_WARNINGS_CHECK: Check = check({
     'config-blocks-clients': {
       severity: 'warning',
       scope: 'node',
-      doc: 'A setting keeps clients out, such as a `listen_addr` that does not match `base_url`. Behind a proxy, it ends once a client gets a certificate. A proxy that passes TLS through needs [`proxy_protocol`](proxies.md#client-addresses).',
+      doc:
+        'A setting keeps clients out, such as a `listen_addr` that does not match `base_url`. ' +
+        'Behind a proxy, it ends once a client gets a certificate. A proxy that passes TLS ' +
+        'through needs [`proxy_protocol`](proxies.md#client-addresses).',
     },
     'config-doubtful': {
       severity: 'advice',

@@ -46,7 +46,10 @@ export function readableSecretCheck(): Check {
       'secret-readable': {
         severity: 'warning',
         scope: 'node',
-        doc: "Other users of the host can read a private key, a password or the cluster secret. Run the command shown, which keeps the server's access. For a file in another service's group, it uses `setfacl`, from the `acl` package.",
+        doc:
+          'Other users of the host can read a private key, a password or the cluster secret. Run ' +
+          "the command shown, which keeps the server's access. For a file in another service's " +
+          'group, it uses `setfacl`, from the `acl` package.',
       },
     },
     run: ({ config, self }) => {

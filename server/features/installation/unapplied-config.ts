@@ -17,7 +17,9 @@ export const UNAPPLIED_CONFIG_CHECK: Check = check({
     'reload-needed': {
       severity: 'warning',
       scope: 'node',
-      doc: 'A [reload](../reference/configuration.md#reload) failed or applied only some changes, so the node does not run with the settings in its file. Correct the file, and reload.',
+      doc:
+        'A [reload](../reference/configuration.md#reload) failed or applied only some changes, ' +
+        'so the node does not run with the settings in its file. Correct the file, and reload.',
     },
     'restart-needed': {
       severity: 'warning',

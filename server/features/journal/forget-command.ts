@@ -46,7 +46,10 @@ const TOO_LATE = 'restore the backup again, and run this command before you star
 const AFTERWARDS = 'then replace any stolen token, and repeat your own changes';
 const PEERS_REMEMBER = {
   problem: 'other nodes still have these changes, and would send them back',
-  fix: 'start this node only once the others are stopped, with their databases moved away. Once they run again, discard what they hold; see "Undo a thief\'s work" in docs/topics/security.md',
+  fix:
+    'start this node only once the others are stopped, with their databases moved away. Once ' +
+    'they run again, discard what they hold; see "Undo a thief\'s work" in ' +
+    'docs/topics/security.md',
 };
 const DISCARD =
   'start it, list them with akamu journal held, repeat those that must stay, and discard the rest';

@@ -28,7 +28,8 @@ const ACTIONS = {
 } as const;
 
 const NEXT_STEP =
-  "if these changes come from a rehearsal, or you are undoing a thief's work, repeat the command with --discard; otherwise with --apply, which removes no current member";
+  "if these changes come from a rehearsal, or you are undoing a thief's work, repeat the " +
+  'command with --discard; otherwise with --apply, which removes no current member';
 
 export async function settleHeld(values: OptionValues, context: Context): Promise<ExitCode> {
   const [name, other] = (['apply', 'discard'] as const).filter((each) => values.has(each));

@@ -26,7 +26,9 @@ const CAS = {
   max: 64,
   optional: true,
   example: ['internal'],
-  doc: 'Restrict the operator to these CAs. An `auditor` can view their certificates, and a `ca_ra` can also issue and revoke them. `["*"]` means no restriction.',
+  doc:
+    'Restrict the operator to these CAs. An `auditor` can view their certificates, and a `ca_ra` ' +
+    'can also issue and revoke them. `["*"]` means no restriction.',
 } as const satisfies Member;
 const DAYS = {
   type: 'integer',

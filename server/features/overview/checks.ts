@@ -59,7 +59,9 @@ const clock = check({
     'clock-untrusted': {
       severity: 'warning',
       scope: 'node',
-      doc: "This node's clock jumped or disagrees with other nodes, so recalls and pruning are paused. [Correct or confirm the clock](failures.md#a-wrong-clock).",
+      doc:
+        "This node's clock jumped or disagrees with other nodes, so recalls and pruning are " +
+        'paused. [Correct or confirm the clock](failures.md#a-wrong-clock).',
     },
   },
   run: ({ engine: { clockDoubt, unreadyReason }, self }) => {

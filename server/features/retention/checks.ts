@@ -13,7 +13,9 @@ const stalled = check({
       severity: 'warning',
       scope: 'cluster',
       canBeTransient: true,
-      doc: 'Expired certificates are not being deleted, so the database grows. The finding says [what pruning is waiting for](retention.md#when-pruning-waits).',
+      doc:
+        'Expired certificates are not being deleted, so the database grows. The finding says ' +
+        '[what pruning is waiting for](retention.md#when-pruning-waits).',
     },
   },
   needs: 'ready',

@@ -33,7 +33,10 @@ export const CRL_CHECK = check({
     'crl-refused': {
       severity: 'error',
       scope: 'node',
-      doc: 'The HSM refuses to sign a CRL, usually because it is too large for an Ed25519 key. [Replace the key](../guide/keys.md#replace-the-intermediate-key) with an ECDSA or RSA key, which can sign a CRL of any size.',
+      doc:
+        'The HSM refuses to sign a CRL, usually because it is too large for an Ed25519 key. ' +
+        '[Replace the key](../guide/keys.md#replace-the-intermediate-key) with an ECDSA or RSA ' +
+        'key, which can sign a CRL of any size.',
     },
   },
   run: ({ refusedCrls }) =>

@@ -65,29 +65,43 @@ function servedCheck(): Check {
         severity: 'error',
         scope: 'node',
         canBeTransient: true,
-        doc: 'Clients would reject valid certificates, because those [do not verify](../reference/revocation.md#what-a-node-verifies) with the chains and CRLs that this node serves. Undo the change to the CA or the settings that caused this, or renew each certificate. If a host is retired, revoke all its certificates.',
+        doc:
+          'Clients would reject valid certificates, because those ' +
+          '[do not verify](../reference/revocation.md#what-a-node-verifies) with the chains and ' +
+          'CRLs that this node serves. Undo the change to the CA or the settings that caused ' +
+          'this, or renew each certificate. If a host is retired, revoke all its certificates.',
       },
       'revocations-unlisted': {
         severity: 'error',
         scope: 'node',
-        doc: "A CRL is missing revoked certificates that it should list. Check that the CA's key can sign. If you changed the CA's `id` in the config file, change it back.",
+        doc:
+          "A CRL is missing revoked certificates that it should list. Check that the CA's key " +
+          "can sign. If you changed the CA's `id` in the config file, change it back.",
       },
       'revocations-unpublished': {
         severity: 'warning',
         scope: 'node',
         canBeTransient: true,
-        doc: 'Some revoked certificates point to a CRL that this node no longer serves, because their CA was removed or its URL has changed. Put the CA or the URL back until those certificates have expired.',
+        doc:
+          'Some revoked certificates point to a CRL that this node no longer serves, because ' +
+          'their CA was removed or its URL has changed. Put the CA or the URL back until those ' +
+          'certificates have expired.',
       },
       'certificate-url-broken': {
         severity: 'warning',
         scope: 'node',
         canBeTransient: true,
-        doc: 'An OCSP or issuer URL in valid certificates points to this node, but does not work. Clients that require OCSP, or that download the issuer, reject them. Serve that URL again, or correct the settings, restart, and renew the certificates.',
+        doc:
+          'An OCSP or issuer URL in valid certificates points to this node, but does not work. ' +
+          'Clients that require OCSP, or that download the issuer, reject them. Serve that URL ' +
+          'again, or correct the settings, restart, and renew the certificates.',
       },
       'chain-expiring': {
         severity: 'warning',
         scope: 'cluster',
-        doc: "A CA certificate or a root's CRL expires within 30 days, and clients will then reject certificates that are still valid. Replace that CA certificate or CRL.",
+        doc:
+          "A CA certificate or a root's CRL expires within 30 days, and clients will then reject " +
+          'certificates that are still valid. Replace that CA certificate or CRL.',
       },
     },
     isCostly: true,

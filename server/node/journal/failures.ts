@@ -8,7 +8,10 @@ export function unwritable(reason: string): Failure {
   return {
     action: 'write its journal, so a restore could undo revocations',
     reason,
-    fix: 'if its directory was deleted, restart the node. Otherwise mount or repair its volume and make the directory writable, or change [server] journal_dir; restart the node if this persists',
+    fix:
+      'if its directory was deleted, restart the node. Otherwise mount or repair its volume and ' +
+      'make the directory writable, or change [server] journal_dir; restart the node if this ' +
+      'persists',
   };
 }
 

@@ -155,7 +155,8 @@ ${choices(languageAdvice(file))}`;
 function aboutClients(config: Config): Html {
   const { externalAccountRequired, httpValidationPort } = config.server;
   const intro =
-    'Once the host trusts the root certificate, any ACME client can get certificates. Scheduled renewals use the same trust store, so they need no extra environment variables.';
+    'Once the host trusts the root certificate, any ACME client can get certificates. ' +
+    'Scheduled renewals use the same trust store, so they need no extra environment variables.';
   const credentials = html`a key ID (<code>${BLANKS.keyId}</code>) and an HMAC key (<code>${BLANKS.key}</code>)`;
   return html`<h2>2. Get a certificate</h2>
 <p>${intro}</p>
@@ -192,7 +193,8 @@ ${
 `,
   );
   const intro =
-    'To get another kind of certificate, give your client the name of a profile, or use that profile’s directory URL. Some profiles may be limited to certain accounts or names.';
+    'To get another kind of certificate, give your client the name of a profile, or use that ' +
+    'profile’s directory URL. Some profiles may be limited to certain accounts or names.';
   return html`<h2>Certificate profiles</h2>
 <p>${intro}</p>
 ${sections}`;

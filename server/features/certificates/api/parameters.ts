@@ -43,7 +43,9 @@ export const CERTIFICATE_QUERY = {
   exactName: EXACT_NAME,
   nearMisses: optionalFlag(
     false,
-    'With `exactName`, list the certificates that it narrowly misses instead: those with a look-alike name, and those whose subject has the name only as an LDAP container (such as `CN=Users`) or as the contact email of a server or a CA.',
+    'With `exactName`, list the certificates that it narrowly misses instead: those with a ' +
+      'look-alike name, and those whose subject has the name only as an LDAP container (such as ' +
+      '`CN=Users`) or as the contact email of a server or a CA.',
   ),
   serial: optionalText('0a1b', 'Filter by serial number prefix, in lowercase hex.', {
     value: 'SERIAL',
@@ -53,7 +55,8 @@ export const CERTIFICATE_QUERY = {
   source: {
     ...optionalText(
       'acme',
-      'Requested over ACME or EST or with a login (acme), issued by operators (manual), either or imported (users), issued by Akamu to itself (server), or any (all, the default).',
+      'Requested over ACME or EST or with a login (acme), issued by operators (manual), either ' +
+        'or imported (users), issued by Akamu to itself (server), or any (all, the default).',
       { value: 'SOURCE' },
     ),
     choices: CERTIFICATE_SOURCES,
@@ -171,11 +174,15 @@ export const EAB_KEY_BODY = {
     max: ACME_LIMITS.grants,
     optional: true,
     example: ['*.lab.example.com'],
-    doc: 'Names that its accounts get without a challenge until the key is revoked: exact names, `*.domain` for everything below a domain, IP addresses and networks.',
+    doc:
+      'Names that its accounts get without a challenge until the key is revoked: exact names, ' +
+      '`*.domain` for everything below a domain, IP addresses and networks.',
     option: {
       name: 'grant',
       value: 'NAMES',
-      doc: "Issue these names without a challenge: a name, '*.domain' for everything below a domain, or an IP address or network. Repeat the option, or separate them with commas.",
+      doc:
+        "Issue these names without a challenge: a name, '*.domain' for everything below a " +
+        'domain, or an IP address or network. Repeat the option, or separate them with commas.',
     },
   },
   profile: optionalText(

@@ -28,7 +28,12 @@ export function certificateCheck(): Check {
       'certificates-overdue': {
         severity: 'warning',
         scope: 'cluster',
-        doc: 'A certificate is about to expire, and its client should have renewed it by now. This is reported in the last sixth of its lifetime, but at most 14 days ahead: 4 hours ahead for a 24-hour certificate. A dry run counts as a renewal and [hides its host](../reference/search.md#unrenewed-certificates), so test certbot with `--force-renewal`.',
+        doc:
+          'A certificate is about to expire, and its client should have renewed it by now. This ' +
+          'is reported in the last sixth of its lifetime, but at most 14 days ahead: 4 hours ' +
+          'ahead for a 24-hour certificate. A dry run counts as a renewal and ' +
+          '[hides its host](../reference/search.md#unrenewed-certificates), so test certbot with ' +
+          '`--force-renewal`.',
       },
       'certificates-expired': {
         severity: 'warning',

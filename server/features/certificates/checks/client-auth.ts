@@ -58,7 +58,14 @@ export function clientAuthCheck(): Check {
       'client-auth-open': {
         severity: 'warning',
         scope: 'cluster',
-        doc: 'This CA seems to admit clients to a VPN or a similar server, because it has certificates that are only for TLS clients, from an import, an operator, EST or a login. But any ACME client can also get a certificate that such a server accepts. First make sure that any EST devices [keep renewing](est.md#keep-devices-renewing), and [keep ACME clients out](vpn.md#keep-acme-clients-out-of-a-vpn). Then list the earlier ACME certificates with `akamu cert list --source acme --state valid`, and recall them. That list also has those from EST and logins.',
+        doc:
+          'This CA seems to admit clients to a VPN or a similar server, because it has ' +
+          'certificates that are only for TLS clients, from an import, an operator, EST or a ' +
+          'login. But any ACME client can also get a certificate that such a server accepts. ' +
+          'First make sure that any EST devices [keep renewing](est.md#keep-devices-renewing), ' +
+          'and [keep ACME clients out](vpn.md#keep-acme-clients-out-of-a-vpn). Then list the ' +
+          'earlier ACME certificates with `akamu cert list --source acme --state valid`, and ' +
+          'recall them. That list also has those from EST and logins.',
       },
     },
     isCostly: true,
@@ -158,7 +165,10 @@ function findingOf(
     ca: id,
     message: `Any ACME client can pass as a TLS client wherever CA "${id}" is trusted, such as in a VPN`,
     details: [...new Set(sources), `client certificate: ${example}`],
-    fix: `a change of profiles can end the renewals of EST devices, so run akamu config check before you reload. To keep ACME clients out, ${fix}, or set external_account_required = true in [server]. Then run`,
+    fix:
+      'a change of profiles can end the renewals of EST devices, so run akamu config check ' +
+      `before you reload. To keep ACME clients out, ${fix}, or set external_account_required = ` +
+      'true in [server]. Then run',
     command: 'akamu reload',
   };
 }

@@ -88,7 +88,10 @@ function revocation(kid: string): Html {
     kind: 'destructive',
     button: 'Revoke',
     title: `Revoke the EAB key ${kid}?`,
-    text: 'Clients can no longer create accounts with it. Existing accounts keep working, but lose its granted names, so devices that enrolled with it can no longer renew. You cannot undo this.',
+    text:
+      'Clients can no longer create accounts with it. Existing accounts keep working, but lose ' +
+      'its granted names, so devices that enrolled with it can no longer renew. You cannot undo ' +
+      'this.',
     call: `POST /admin/eab/${encodeURIComponent(kid)}/revoke`,
   });
 }

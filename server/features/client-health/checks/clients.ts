@@ -28,7 +28,10 @@ export const CLIENT_CHECK = check({
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'In the last day, clients used accounts that this CA does not know, such as those of another CA or a lost database. Restore that database, or [register them again](#register-again).',
+      doc:
+        'In the last day, clients used accounts that this CA does not know, such as those of ' +
+        'another CA or a lost database. Restore that database, or ' +
+        '[register them again](#register-again).',
     },
     'requests-denied': {
       severity: 'warning',

@@ -20,13 +20,17 @@ export const FAILURE_CHECK = check({
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'Clients keep trying but [none gets a certificate](#no-client-gets-a-certificate), or several got a 5xx status or an internal error from a ready node.',
+      doc:
+        'Clients keep trying but [none gets a certificate](#no-client-gets-a-certificate), or ' +
+        'several got a 5xx status or an internal error from a ready node.',
     },
     'validations-failing': {
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: '[No client gets past its challenge](#no-client-gets-a-certificate), nearly all fail one challenge type, or most fail on this node but pass on a peer.',
+      doc:
+        '[No client gets past its challenge](#no-client-gets-a-certificate), nearly all fail one ' +
+        'challenge type, or most fail on this node but pass on a peer.',
     },
   },
   needs: 'running',

@@ -45,5 +45,8 @@ const NEW_ROOT_CAUSES: readonly string[] = [UNKNOWN_ACCOUNT, 'untrusted-root'];
 export function fixFor({ step, cause }: Pick<Stop, 'step' | 'cause'>, hasIssued = true): string {
   const fix = ownValue(FIXES, `${step} ${cause}`) ?? ownValue(FIXES, cause) ?? STEP_FIXES[step];
   if (hasIssued || !NEW_ROOT_CAUSES.includes(cause)) return fix;
-  return `this CA has never issued over ACME. If the node has lost its data and made a new root, restore its backup (see docs/guide/backup.md). Otherwise, ${fix}`;
+  return (
+    'this CA has never issued over ACME. If the node has lost its data and made a new root, ' +
+    `restore its backup (see docs/guide/backup.md). Otherwise, ${fix}`
+  );
 }

@@ -11,7 +11,10 @@ export const UNMARKED_CHECK: Check = check({
     'cluster-unmarked': {
       severity: 'advice',
       scope: 'node',
-      doc: 'The config file has no `existing_cluster` or no `peers`, so without its data the node could create a second root, or not find its peers. [Mark the file](provisioning.md#mark-a-node-as-a-member).',
+      doc:
+        'The config file has no `existing_cluster` or no `peers`, so without its data the node ' +
+        'could create a second root, or not find its peers. ' +
+        '[Mark the file](provisioning.md#mark-a-node-as-a-member).',
     },
   },
   // A node that is not ready may be one of a new cluster, which the setting would block.

@@ -30,7 +30,8 @@ const UNAVAILABLE: Failure = [
 ];
 const ENDED: Failure = [
   'This login has ended',
-  `A certificate is shown only once, and a login lasts ${LIFETIME_MINUTES} minutes. If you still need a certificate, start again, and finish in the same browser, with cookies allowed.`,
+  `A certificate is shown only once, and a login lasts ${LIFETIME_MINUTES} minutes. If you ` +
+    'still need a certificate, start again, and finish in the same browser, with cookies allowed.',
 ];
 const BY_STATUS: { readonly [status: number]: Failure } = {
   401: [

@@ -17,7 +17,10 @@ export function coverageCheck(imports: ImportChecksum): Check {
       'imports-uncovered': {
         severity: 'warning',
         scope: 'cluster',
-        doc: 'Imported certificates count as valid, although the old CA may have revoked them. Import a [current, complete CRL](import.md#evidence) of that CA, or review the certificates with `akamu cert vouch`.',
+        doc:
+          'Imported certificates count as valid, although the old CA may have revoked them. ' +
+          'Import a [current, complete CRL](import.md#evidence) of that CA, or review the ' +
+          'certificates with `akamu cert vouch`.',
       },
     },
     isCostly: true,

@@ -44,7 +44,10 @@ export function indexCheck(imports: ImportChecksum): Check {
       'index-lines-unapplied': {
         severity: 'warning',
         scope: 'cluster',
-        doc: 'An imported `index.txt` lists unexpired certificates that Akamu does not have, or that it could not revoke. [Import, revoke or vouch for them](import.md#lines-that-were-not-applied).',
+        doc:
+          'An imported `index.txt` lists unexpired certificates that Akamu does not have, or ' +
+          'that it could not revoke. ' +
+          '[Import, revoke or vouch for them](import.md#lines-that-were-not-applied).',
       },
     },
     isCostly: true,
