@@ -33,6 +33,7 @@ const PURE: readonly Folder[] = ['core', 'sim'];
 const BANNED =
   /\b(Date\.now|new Date|Math\.random|Math\.(?:sin|cos|tan|exp|log|pow)\b|async|await|Promise|setTimeout|setInterval|setImmediate|queueMicrotask|performance|process\.|localeCompare|toLocale\w+|Intl|WeakRef|structuredClone)\b|from 'node:/;
 
+const PRODUCT = SHIPPED.filter(({ path }) => /^(?:core|io|server)\//.test(path));
 const TESTS = SOURCES.filter(({ path }) => path.endsWith('.test.ts'));
 
 test('the source files were found', () => {
@@ -116,6 +117,13 @@ test('files are nouns in kebab-case, with a header that says what they are', () 
     const start = text.startsWith('#!') ? text.indexOf('\n') + 1 : 0;
     if (!isTest && !text.startsWith('// ', start)) wrong.push(`${path}: no header`);
     return wrong;
+  });
+  assert.equal(found, []);
+});
+
+test('no line of the product is longer than 160 columns', () => {
+  const found = PRODUCT.flatMap(({ path, text }) => {
+    return text.split('\n').flatMap((line, at) => (line.length > 160 ? `${path}:${at + 1}` : []));
   });
   assert.equal(found, []);
 });

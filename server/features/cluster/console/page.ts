@@ -58,9 +58,9 @@ const DIGESTS: ReadonlyMap<string, string> = new Map([
 /** Null in single-node mode. */
 export function clusterPage(status: ClusterStatus | null): Html {
   if (status === null) {
-    const fix = html`For high availability, add a <code>[gossip]</code> section to its config file. Then, on another machine, run: ${renderCommand('akamu cluster join')}`;
+    const fix = html`add a <code>[gossip]</code> section to its config file. Then, on another machine, run: ${renderCommand('akamu cluster join')}`;
     return html`${heading('Cluster')}
-${empty(html`This node runs in single-node mode. ${fix}`)}`;
+${empty(html`This node runs in single-node mode. For high availability, ${fix}`)}`;
   }
   const health = healthOf(status);
   const rows = health.nodes.map(({ name, url, version, text, tone, member }, at) => [
