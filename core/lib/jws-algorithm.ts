@@ -17,7 +17,7 @@ export interface SignatureAlgorithm {
 }
 
 /** Signature algorithms by JWS name, most common first. Errors list them in this order. */
-export const SIGNATURE_ALGORITHMS = {
+const SIGNATURE_ALGORITHMS = {
   ES256: { kty: 'EC', variant: 'P-256', hash: 'sha256', signatureLength: 64 },
   ES384: { kty: 'EC', variant: 'P-384', hash: 'sha384', signatureLength: 96 },
   ES512: { kty: 'EC', variant: 'P-521', hash: 'sha512', signatureLength: 132 },

@@ -20,9 +20,8 @@ export interface WebRequest {
   readonly sender?: Sender;
 }
 
-export const BODY_ERRORS = ['too large', 'not UTF-8'] as const;
 export interface BodyError {
-  readonly fault: (typeof BODY_ERRORS)[number];
+  readonly fault: 'too large' | 'not UTF-8';
 }
 
 /** Marks a forwarded request: this node issued its nonce or created its object. */

@@ -91,7 +91,7 @@ export interface Store {
 }
 
 /** The reasons for a store error, each with a message that tells the operator what to do. */
-export const STORE_ERRORS = {
+const STORE_ERRORS = {
   closed: 'the database is closed',
   stopped: 'an earlier commit failed, so the state is unknown until the database is reopened',
   failed: 'the database reported an error',

@@ -17,8 +17,7 @@ import type { Answer } from './answer.ts';
 import type { Returns } from './schema.ts';
 import type { Inputs, Shape, Values } from './shape.ts';
 
-export const METHODS = ['GET', 'POST', 'PUT', 'DELETE'] as const;
-export type Method = (typeof METHODS)[number];
+export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE';
 
 /** The caller, as named in the log and the audit log. */
 export interface Caller {

@@ -29,7 +29,7 @@ export function printCompletion(commands: () => readonly Command[]): Command['ru
 }
 
 /** Every completion position: after each command prefix, and after each full command. */
-export function completionPoints(commands: readonly Command[]): readonly CompletionPoint[] {
+function completionPoints(commands: readonly Command[]): readonly CompletionPoint[] {
   const beginnings = commands.flatMap(({ words }) => words.map((_, i) => words.slice(0, i)));
   const called = [...new Set(beginnings.map((words) => words.join(' ')))];
   const groups = called.map((text): CompletionPoint => {

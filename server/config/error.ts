@@ -62,7 +62,7 @@ export function renderErrors(
   return blocks.join('\n');
 }
 
-export function renderError(error: ConfigError, severity: Kind = 'error', width?: number): string {
+function renderError(error: ConfigError, severity: Kind = 'error', width?: number): string {
   const { file, line, column, message, fix } = error;
   const where = line === 0 ? file : `${file}:${line}:${column}`;
   const gutter = ' '.repeat(String(line).length);

@@ -4,8 +4,7 @@
 import type { MessageDecision } from '../plan/plan.ts';
 import type { Violation } from './checker.ts';
 
-export const VERDICTS = ['pass', 'crash', 'safety', 'liveness'] as const;
-export type Verdict = (typeof VERDICTS)[number];
+export type Verdict = 'pass' | 'crash' | 'safety' | 'liveness';
 
 export const USAGE_CODE = 1;
 

@@ -208,7 +208,7 @@ export function membersOf(verb: Verb): readonly NamedMember[] {
   return members.map(([as, member]) => ({ as, ...member }));
 }
 
-export function isVerb(name: unknown): name is Verb {
+function isVerb(name: unknown): name is Verb {
   return typeof name === 'string' && Object.hasOwn(VERBS, name);
 }
 

@@ -43,8 +43,7 @@ export type Reply =
   | { readonly kind: 'refused' }
   | { readonly kind: 'reset' };
 
-export const PHASES = ['safety', 'outage', 'liveness', 'end'] as const;
-export type Phase = (typeof PHASES)[number];
+export type Phase = 'safety' | 'outage' | 'liveness' | 'end';
 
 /** How a disk was replaced. */
 export type DiskExchange = 'restored' | 'emptied' | 'damaged' | 'cloned';

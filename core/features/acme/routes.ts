@@ -160,7 +160,7 @@ const BY_LENGTH: ReadonlyMap<number, readonly Route[]> = new Map(
 export const ROUTE_NAMES: readonly string[] = [...new Set(ROUTES.map(({ name }) => name)), 'none'];
 
 /** Whether the response depends on replicated records. */
-export function readsRecords({ method, target }: WebRequest): boolean {
+function readsRecords({ method, target }: WebRequest): boolean {
   const [path] = splitOnce(target, '?');
   const route = findRoute(path)?.route;
   if (route === undefined || method === 'OPTIONS') return false;
@@ -320,7 +320,7 @@ function defer(tx: Transaction, { request, via }: ClientRequest, work: Work): De
   return { kind: 'refused', answer: busyAnswer(`${queued}; try again`) };
 }
 
-export const signedOf = slot((_: Memory): { request?: SignedRequest } => ({}));
+const signedOf = slot((_: Memory): { request?: SignedRequest } => ({}));
 
 /** Authenticates only once, however often the input runs. The account may change in between. */
 function signedRequest(

@@ -3,7 +3,7 @@
 import { defineEvents, event, type MaybeBy } from '../../lib/event.ts';
 import { auditor } from '../audit/trail.ts';
 
-export const retentionEvent = defineEvents({
+const retentionEvent = defineEvents({
   'pruning-advanced': event<{ before: string } & MaybeBy>(
     'info',
     'retention: pruning expired certificates',

@@ -45,7 +45,7 @@ export interface Situation {
 
 export const INQUIRY_EVERY_MS = 2_000;
 /** How long a decision waits for a handshake that hangs. */
-export const RESPONSE_WAIT_MS = 3_000;
+const RESPONSE_WAIT_MS = 3_000;
 /** How long the peers get to call or answer this process, before it yields on weaker evidence. */
 const GRACE_MS = 10_000;
 /** A restored backup needs one renewal. Two copies that no peer sees would renew in turn forever. */

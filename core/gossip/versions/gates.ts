@@ -22,7 +22,7 @@ export function supports(membership: MembershipView, node: string, feature: Feat
 }
 
 /** For anything that is replicated: whether the whole cluster supports it. */
-export function gateOf(membership: MembershipView, feature: Feature): Gate {
+function gateOf(membership: MembershipView, feature: Feature): Gate {
   const { self, present, announcements, isLoaded } = membership;
   const hasOpened = announcements.own.opened >= FEATURES[feature];
   const unsupported = [self, ...present]

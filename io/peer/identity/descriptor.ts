@@ -46,7 +46,7 @@ export function readDescriptor(json: unknown): NodeDescriptor | { readonly error
 }
 
 /** True for `http(s)://host[:port][/path]`, written as URL parsers write it. */
-export function isBaseUrl(text: string): boolean {
+function isBaseUrl(text: string): boolean {
   if (text.length > MAX_URL_LENGTH || text.endsWith('/') || /[?#@]/.test(text)) return false;
   if (!/^https?:\/\//.test(text) || !URL.canParse(text)) return false;
   const url = new URL(text);

@@ -44,7 +44,7 @@ const TAG_BYTES = 16;
 const WRAPPED = /^v1\.([A-Za-z0-9_-]{27})\.([A-Za-z0-9_-]{40,1000})$/;
 
 /** A stored entry is unusable. The message names it and says what to do. */
-export class NodeKeyError extends OperatorError {
+class NodeKeyError extends OperatorError {
   override readonly name = 'NodeKeyError';
 
   constructor(name: EntryName, reason: string) {

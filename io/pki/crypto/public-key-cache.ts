@@ -7,7 +7,7 @@ import { createPublicKey, type KeyObject } from 'node:crypto';
 import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
 
 /** The capacity, at about 2 KiB per key. Two generations of half this size approximate LRU. */
-export const CACHED_KEYS = 8192;
+const CACHED_KEYS = 8192;
 
 export class PublicKeyCache {
   readonly #half: number;

@@ -13,7 +13,7 @@ import type { FailedReading, Reading } from '../../../core/lib/json.ts';
 import { DerError } from '../der-reader.ts';
 
 /** Bytes that parse but that we do not accept. The message is the sentence a client sees. */
-export class X509Refusal extends ExplainedError {
+class X509Refusal extends ExplainedError {
   override readonly name = 'X509Refusal';
 }
 

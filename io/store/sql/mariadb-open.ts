@@ -115,7 +115,7 @@ export async function prepareMariadb(
  * Migrates the schema to the latest version. In MariaDB each step is its own transaction, so a
  * migration starts over after a crash and its steps must be idempotent.
  */
-export async function migrateMariadb(
+async function migrateMariadb(
   connection: Connection,
   server: DatabaseServer,
   options: ServerOptions = {},

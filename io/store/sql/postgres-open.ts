@@ -111,7 +111,7 @@ export async function preparePostgres(
 }
 
 /** Brings the schema to the newest version: all missing steps in one transaction, or none. */
-export async function migratePostgres(
+async function migratePostgres(
   client: pg.Client,
   server: DatabaseServer,
   options: ServerOptions = {},

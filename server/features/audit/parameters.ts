@@ -3,7 +3,7 @@
 
 import { optionalText } from '../../api/shape.ts';
 
-export const EVENT_TYPES = [
+const EVENT_TYPES = [
   'certificate',
   'account',
   'denied',

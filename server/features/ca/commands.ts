@@ -4,7 +4,7 @@ import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { type Command, lazy, type Option } from '../../cli/command.ts';
 import { DRY_RUN, JSON_OPTION, SERVER_CONFIG, SERVER_OPTIONS, YES } from '../../cli/options.ts';
 
-export const CA_OPTION: Option = {
+const CA_OPTION: Option = {
   name: 'ca',
   value: 'ID',
   doc: 'ID of the [[ca]] to use. Default: the default CA.',

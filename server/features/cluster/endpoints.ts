@@ -54,7 +54,7 @@ export interface PeerSide {
 /** `alone`: single-node mode (no [gossip] section). `stopped`: the node is out of service. */
 export type PeerView = PeerSide | 'alone' | 'stopped';
 
-export const SINGLE_NODE_MESSAGE: string =
+const SINGLE_NODE_MESSAGE: string =
   'this node is in single-node mode: it was started without a [gossip] section';
 
 /** The caller's identity as claimed in its request. These are only hints. */

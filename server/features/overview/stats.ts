@@ -28,7 +28,7 @@ export function countedAt(countedMs: number, startedMs: number): string | undefi
   return isCurrent ? undefined : formatSecond(countedMs);
 }
 
-export function statisticsPage(statistics: Statistics): string {
+function statisticsPage(statistics: Statistics): string {
   const { valid, accounts, weeks, days, reasons } = statistics;
   const max = Math.max(1, ...weeks.map(({ ending }) => ending));
   const ends = weeks.map(({ fromMs, ending, notRenewed, overdue }) => {

@@ -27,7 +27,7 @@ export interface Work {
   readonly smallWorld: (task: SmallWorldTask) => Explored;
 }
 
-export const WORK: Work = {
+const WORK: Work = {
   seed: trySeed,
   defect: ({ name, ranges, maxSeeds }) => {
     return ranges.map((from) => prove(named(MUTANTS, name), from, maxSeeds));

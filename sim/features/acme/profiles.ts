@@ -17,7 +17,7 @@ export const ADMITTED: readonly string[] = ['kid-0', 'kid-shared'];
 export const CHOICES = ['none', 'short', 'closed', 'unknown'] as const;
 /** In runs with `rules`: a profile restricted to DNS names and to `KEY_TYPES`. */
 export const KEYED = 'keyed';
-export const KEY_TYPES: readonly string[] = ['ec:P-256', 'ed25519'];
+const KEY_TYPES: readonly string[] = ['ec:P-256', 'ed25519'];
 /** The profiles for identities, which only operators and tokens may choose. */
 export const PEOPLE = 'people';
 export const WORKLOADS = 'workloads';

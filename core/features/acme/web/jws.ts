@@ -41,7 +41,7 @@ export type KeyChangeJws = Jws & { readonly jwk: JsonObject };
 export type BindingJws = Jws & { readonly kid: string };
 
 /** Arrays and objects in a header or payload may nest this deep; ACME itself needs three levels. */
-export const MAX_JSON_DEPTH = 8;
+const MAX_JSON_DEPTH = 8;
 
 const NONCE = /^[A-Za-z0-9_-]*$/;
 

@@ -32,7 +32,7 @@ export interface ValidationLimits extends DnsLimits {
   readonly caaLookups: number;
 }
 
-export const VALIDATION_LIMITS: ValidationLimits = {
+const VALIDATION_LIMITS: ValidationLimits = {
   ...DNS_LIMITS,
   overallMs: 30_000,
   attemptMs: 10_000,

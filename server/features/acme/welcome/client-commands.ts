@@ -199,7 +199,7 @@ export function commandLines(parts: readonly string[]): readonly string[] {
 }
 
 /** A command prefix that sets `variable` to the root certificate, and adds sudo if needed. */
-export function withRoot(
+function withRoot(
   variable: string,
   { rootFile, isRoot }: Reader,
   needsRoot: boolean,

@@ -4,7 +4,7 @@
 import { OperatorError } from '../../../../io/operator-error.ts';
 
 /** What to do, by kind. */
-export const LOG_ERRORS = {
+const LOG_ERRORS = {
   unsigned: "compare the trust anchor with the one published by the CA's operators",
   missing:
     'try another node or copy the log again; if it is still missing, the operators must restore it',

@@ -97,7 +97,7 @@ export function perView<State>(
   );
 }
 
-export class WatchedWork {
+class WatchedWork {
   /** Everything that takes up room in the node's watch list. */
   readonly leases = new Set<string>();
   readonly work = new Map<string, Watched>();

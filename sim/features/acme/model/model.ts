@@ -44,7 +44,7 @@ import {
 import { authorizationStatus, challengeStatus, hasLostKey, isValidating } from './status.ts';
 import type { ModelStore, StatusText } from './types.ts';
 
-export const ANY: readonly StatusText[] = ['*'];
+const ANY: readonly StatusText[] = ['*'];
 
 const DEFECT_ERRORS: { readonly [B in Defect]: StatusText } = {
   url: '403 unauthorized',

@@ -47,6 +47,6 @@ export function renewalPeriod(order: StoredRecord, index: number) {
   };
 }
 
-export function wholeSecond(ms: number): number {
+function wholeSecond(ms: number): number {
   return Math.floor(ms / 1000) * 1000;
 }
