@@ -245,7 +245,7 @@ function sending(sent: Command): Scene['steps'][number] {
 
 function reload(rig: Rig, change: Partial<Policy>): void {
   rig.policy = { ...rig.policy, ...change };
-  rig.submit({ kind: 'configure', policy: rig.policy });
+  rig.configure();
 }
 
 function audited({ logs }: Rig, event: string): number {

@@ -251,6 +251,11 @@ export class Rig {
     return this.#responses.get(id);
   }
 
+  /** Reloads the node with these changes to `policy`. They do not carry over to the next call. */
+  configure(changes: Partial<Policy> = {}): void {
+    this.submit({ kind: 'configure', policy: { ...this.policy, ...changes } });
+  }
+
   response(id: number): WebResponse | undefined {
     return this.#responses.get(id);
   }

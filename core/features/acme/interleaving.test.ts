@@ -17,10 +17,6 @@ function listing(secret: Uint8Array): Partial<Policy> {
   return { eabKeys: new Map([[KID, secret]]) };
 }
 
-function configure(rig: Rig, changes: Partial<Policy> = {}): void {
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, ...changes } });
-}
-
 /** Finalizes an order whose signature does not finish. Later signatures do. */
 function beginSigning(client: Client): IssueRequest {
   const { rig } = client;
@@ -63,7 +59,7 @@ test('an authorization that is deactivated while it is being indexed hides no va
 
 test('an EAB key that a peer revokes while its new secret is being published stays revoked', () => {
   const cluster = new Cluster(['a', 'b']);
-  configure(cluster.rig('a'), listing(OTHER_SECRET));
+  cluster.rig('a').configure(listing(OTHER_SECRET));
   cluster.run(1);
   const rig = interleave('publish-eab-keys', {
     start: onRejoin(cluster, 'a', { policy: listing(SECRET) }),
@@ -79,10 +75,10 @@ test('an EAB key that a peer revokes while its new secret is being published sta
 test('an EAB key that is listed again while its removal is being recorded stays enabled', () => {
   const cluster = new Cluster(['a', 'b']);
   const a = cluster.rig('a');
-  configure(a, listing(OTHER_SECRET));
+  a.configure(listing(OTHER_SECRET));
   interleave('disable-eab-keys', {
-    start: onRunning(a, () => configure(a)),
-    write: () => configure(a, listing(SECRET)),
+    start: onRunning(a, () => a.configure()),
+    write: () => a.configure(listing(SECRET)),
   });
   cluster.run(1);
   accepted(registerWithKey(new Client(cluster.rig('b'))), 201);
@@ -91,10 +87,10 @@ test('an EAB key that is listed again while its removal is being recorded stays 
 test('an EAB key is disabled once if a second reload overtakes the first', () => {
   const cluster = new Cluster(['a', 'b']);
   const a = cluster.rig('a');
-  configure(a, listing(SECRET));
+  a.configure(listing(SECRET));
   interleave('disable-eab-keys', {
-    start: onRunning(a, () => configure(a)),
-    write: () => configure(a),
+    start: onRunning(a, () => a.configure()),
+    write: () => a.configure(),
   });
   const removals = a.logs.filter(({ event }) => event === 'eab-disabled');
   assert.is(removals.length, 1, 'the removal must be audited once');
@@ -115,13 +111,13 @@ test('a held order is not signed if its account is deactivated while it is being
   const rig = new Rig({ limits: { cacheRecords: 16 } });
   const client = Client.registered(rig);
   const request = beginSigning(client);
-  configure(rig, { cas: [{ ...POLICY.cas[0], isHeld: true }] });
+  rig.configure({ cas: [{ ...POLICY.cas[0], isHeld: true }] });
   finishSigning(rig, request);
   // These evict the order and its account from the cache.
   for (let count = 0; count < 16; count++) Client.registered(rig);
   interleave('resume-held', {
     at: ({ keys }) => keys.some(({ kind }) => kind === 'account'),
-    start: onRunning(rig, () => configure(rig)),
+    start: onRunning(rig, () => rig.configure()),
     write: () => accepted(client.post(path(client.kid), { status: 'deactivated' })),
   });
   assert.is(rig.record('order', request.order).fields['status'], 'invalid', 'the order must fail');

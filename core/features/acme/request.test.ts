@@ -61,7 +61,7 @@ test('RFC 8555 §6.4: a request signed for a former base URL is accepted if that
   const target = path(old.kid);
   refused(client.post(target, undefined, { header: old }), 'unauthorized', /new\.test/);
   const formerBaseUrls = ['https://elder.test', BASE_URL];
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, formerBaseUrls } });
+  rig.configure({ formerBaseUrls });
   accepted(client.post(target, undefined, { header: old }));
 });
 

@@ -131,7 +131,7 @@ test('so does a name policy that has changed', () => {
   const rig = rigWith({});
   const answer = slowly(rig, password());
   const rules = { ...rig.policy.rules!, excluded: { dns: ['r1.net.test'] } };
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, rules } });
+  rig.configure({ rules });
   assert.equal([answer().status, count(rig, 'certificate')], [403, 0]);
 });
 

@@ -2,7 +2,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { POLICY, Rig } from '../../testing/rig.ts';
 import { defaultTerms } from '../acme/orders/profile.ts';
-import type { Policy } from '../acme/policy.ts';
 import { KID } from '../acme/testing/eab-key.ts';
 import type { CaPolicy } from '../ca/policy.ts';
 import type { Profile } from '../ca/profile.ts';
@@ -38,10 +37,6 @@ const PROFILES = new Map([
 
 function rigWithLabels(): Rig {
   return grant(new Rig({ policy: { cas: [CA, LAB, LOG], profiles: PROFILES } }));
-}
-
-function configure(rig: Rig, change: Partial<Policy>): void {
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, ...change } });
 }
 
 function issuerOf(rig: Rig, wanted: Wanted, credential = password()): string {
@@ -100,7 +95,7 @@ test('a renewal keeps its profile and its CA, under any label that agrees', () =
 test("a renewal comes from its CA's new key", () => {
   const rig = rigWithLabels();
   const old = holding(enrolled(rig));
-  configure(rig, {
+  rig.configure({
     cas: [
       { ...CA, id: 'default.2', successorOf: 'default' },
       { ...CA, isRevoked: true },
@@ -111,9 +106,9 @@ test("a renewal comes from its CA's new key", () => {
 
 test('a node that has not loaded the key of a certificate still renews it', () => {
   const rig = rigWithLabels();
-  configure(rig, { cas: [{ ...CA, id: 'default.2', successorOf: 'default' }, CA] });
+  rig.configure({ cas: [{ ...CA, id: 'default.2', successorOf: 'default' }, CA] });
   const old = holding(enrolled(rig));
-  configure(rig, {});
+  rig.configure({});
   assert.is(issuerOf(rig, {}, old), 'default none');
 });
 
@@ -132,12 +127,12 @@ test('a change to the config file ends a renewal rather than change it', () => {
     [lab, { cas: [CA] }],
   ] as const;
   for (const [old, change] of changes) {
-    configure(rig, change);
+    rig.configure(change);
     refuses(rig, 403, /no longer offers/, old);
-    configure(rig, {});
+    rig.configure({});
     enrolled(rig, old);
   }
-  configure(rig, changes[1][1]);
+  rig.configure(changes[1][1]);
   refuses(rig, 403, /because that profile no longer has ca = "default"/, router);
 });
 

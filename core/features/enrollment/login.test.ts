@@ -44,7 +44,7 @@ function withSection(
   const claims = new Map([['groups', ['staff', 'contractors']]]);
   const tokens = new Map([['vpn', { credential, issuer: ISSUER, audience: 'ca', claims, names }]]);
   const profiles = new Map([['vpn', PROFILE]]);
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, profiles, tokens } });
+  rig.configure({ profiles, tokens });
   return rig;
 }
 

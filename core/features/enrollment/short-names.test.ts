@@ -19,10 +19,6 @@ function namesIn(rig: Rig, reply: Reply): string {
     .join(' ');
 }
 
-function configure(rig: Rig, change: Partial<Policy>): void {
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, ...change } });
-}
-
 test('a short common name is left out if the device cannot have it, and the device renews', () => {
   const profile = {
     description: '',
@@ -70,7 +66,7 @@ test('after its CA gets name constraints, a device goes on renewing with the sam
   const rig = grant(new Rig(), BOTH);
   const wanted = { ...SWITCH, names: [...SWITCH.names, 'sw1'] };
   let reply = enrolled(rig, password(), wanted);
-  configure(rig, CONSTRAINED);
+  rig.configure(CONSTRAINED);
   for (let turn = 0; turn < 2; turn++) {
     reply = enrolled(rig, holding(reply), wanted);
     assert.is(namesIn(rig, reply), 'sw1.net.test');
@@ -82,7 +78,7 @@ test('a name that is left out does not undo a deactivation', () => {
     const rig = grant(new Rig(), BOTH);
     const { account } = specOf(rig, enrolled(rig, password(), before));
     command(rig, { kind: 'deactivate', account });
-    configure(rig, CONSTRAINED);
+    rig.configure(CONSTRAINED);
     refuses(rig, 403, /is deactivated/, password(), SWITCH);
   }
 });
@@ -91,7 +87,7 @@ test("nor does it escape the name policy of the device's account", () => {
   const rig = grant(new Rig(), BOTH);
   const { account } = specOf(rig, enrolled(rig, password(), SWITCH));
   const accounts = new Map([[account, { permitted: { dns: [] }, excluded: {} }]]);
-  configure(rig, { rules: { ...NO_SECTIONS, accounts } });
+  rig.configure({ rules: { ...NO_SECTIONS, accounts } });
   refuses(rig, 403, /name policy does not allow this account/, password(), SWITCH);
 });
 

@@ -52,10 +52,6 @@ function rigWith(rules: Partial<OrderRules> = {}): Rig {
   return new Rig({ policy: { ...policyWith(), rules: { ...none, ...rules } } });
 }
 
-function configure(rig: Rig, change: Partial<Policy>): void {
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, ...change } });
-}
-
 /** Times count from now, and undefined removes a claim. */
 function token(rig: Rig, change: { readonly [claim: string]: Json | undefined } = {}): Credential {
   const usual = { iss: ISSUER, aud: 'secret-audience', sub: 'repo:a', owner: 'secret-owner' };
@@ -104,7 +100,7 @@ test('only a label with a rule takes tokens', () => {
 test('a required claim matches exactly, or as a member of a list', () => {
   const rig = rigWith();
   const claims = { id: ['42'], 'a.io.on': ['true'], groups: ['ops'], email: ['a@b.test'] };
-  configure(rig, policyWith({ claims: new Map(Object.entries(claims)) }));
+  rig.configure(policyWith({ claims: new Map(Object.entries(claims)) }));
   const right = { id: 42, 'a.io': { on: true }, groups: ['all', 'ops'], email: 'a@b.test' };
   const sent = (change: object) => token(rig, { ...right, email_verified: true, ...change });
   enrolled(rig, sent({}), CI);
@@ -147,7 +143,7 @@ test("the profile's patterns and the name policy apply, but not another imposed 
   refuses(rig, 403, /allowed_identifiers do not allow "z.ci/, token(rig, { job: 'z' }), CI);
   refuses(rig, 403, /name policy/, token(rig, { job: 'db' }), CI);
   assert.is(specOf(rig, enrolled(rig, token(rig), CI)).profile, 'ci');
-  configure(rig, { profiles: new Map([['ci', { ...PROFILE, allowedIdentifiers: [] }]]) });
+  rig.configure({ profiles: new Map([['ci', { ...PROFILE, allowedIdentifiers: [] }]]) });
   refuses(rig, 403, /allowed_identifiers/, token(rig), CI);
 });
 
@@ -162,7 +158,7 @@ test('each profile, issuer and subject has one account, which the audit log ties
   assert.match(auditText(rig), /authorized by a token[^\n]*"subject":"repo:a"/);
   accountFor({ sub: 'repo:A' });
   accountFor({}, 'cd');
-  configure(rig, policyWith({ issuer: 'other' }));
+  rig.configure(policyWith({ issuer: 'other' }));
   accountFor({ iss: 'other' });
   assert.is(count(rig, 'account'), 4);
 });
@@ -170,7 +166,7 @@ test('each profile, issuer and subject has one account, which the audit log ties
 test('deactivation bars that subject on every node, and no other', () => {
   const cluster = new Cluster(['a', 'b']);
   const [a, b] = [cluster.rig('a'), cluster.rig('b')];
-  for (const rig of [a, b]) configure(rig, policyWith());
+  for (const rig of [a, b]) rig.configure(policyWith());
   const { account } = specOf(a, enrolled(a, token(a), CI));
   command(a, { kind: 'deactivate', account });
   assert.match(enroll(b, token(b), CI).body['error'], 'subject is deactivated');
@@ -179,7 +175,7 @@ test('deactivation bars that subject on every node, and no other', () => {
 
 test('a certificate from a token cannot renew itself', () => {
   const rig = rigWith();
-  configure(rig, policyWith({}, 'dns:{job}.ci.test'));
+  rig.configure(policyWith({}, 'dns:{job}.ci.test'));
   const certificate = holding(enrolled(rig, token(rig), CI));
   for (const names of [['a.ci.test'], []]) {
     refuses(rig, 403, /cannot renew itself/, certificate, { names });
@@ -208,10 +204,10 @@ test('rate limits apply to each subject and each name', () => {
 test('whatever changes while the signer is busy stops the certificate', () => {
   const changes: [number, (rig: Rig, account: string) => unknown][] = [
     [403, (rig, account) => command(rig, { kind: 'deactivate', account })],
-    [401, (rig) => configure(rig, { tokens: new Map() })],
-    [401, (rig) => configure(rig, policyWith({ issuer: 'other' }))],
-    [403, (rig) => configure(rig, policyWith({ claims: new Map([['owner', ['other']]]) }))],
-    [503, (rig) => configure(rig, policyWith({}, 'dns:{job}.ci.test'))],
+    [401, (rig) => rig.configure({ tokens: new Map() })],
+    [401, (rig) => rig.configure(policyWith({ issuer: 'other' }))],
+    [403, (rig) => rig.configure(policyWith({ claims: new Map([['owner', ['other']]]) }))],
+    [503, (rig) => rig.configure(policyWith({}, 'dns:{job}.ci.test'))],
   ];
   for (const [status, change] of changes) {
     const rig = rigWith();
@@ -228,9 +224,9 @@ test('while a node does not support URIs, they get a temporary error', () => {
   cluster.protocols.set('b', 3);
   cluster.restart('b', cluster.rig('b'));
   cluster.run(5);
-  configure(rig, policyWith());
+  rig.configure(policyWith());
   assert.is(enroll(rig, token(rig), CI).status, 503);
-  configure(rig, policyWith({}, 'dns:{job}.ci.test'));
+  rig.configure(policyWith({}, 'dns:{job}.ci.test'));
   enrolled(rig, token(rig), CI);
 });
 

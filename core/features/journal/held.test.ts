@@ -48,7 +48,7 @@ type Held = readonly Draft[] | 'CA key';
 function hold(rig: Rig, held: Held): void {
   const change =
     held === 'CA key' ? { cas: [{ ...POLICY.cas[0], isHeld: true }] as const } : heldPolicy(held);
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, ...change } });
+  rig.configure(change);
 }
 
 /** Each request must be refused without a write, and must succeed once the entries are discarded. */

@@ -33,10 +33,6 @@ function passAll(cluster: Cluster, ms: number): void {
   cluster.run(15);
 }
 
-function configure(rig: Rig, changes: Partial<Rig['policy']>): void {
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, ...changes } });
-}
-
 function confirm(rig: Rig, beforeMs = rig.now.wallMs - retentionMs): number {
   const { status } = rig.administer({ kind: 'prune', beforeMs })!;
   pass(rig, 0);
@@ -107,9 +103,9 @@ test('a new retention deletes nothing until an operator confirms', () => {
 
 test('time spent under a longer retention is not made up without a confirmation', () => {
   const { rig } = issued();
-  configure(rig, { retentionMs: 10 * YEAR_MS });
+  rig.configure({ retentionMs: 10 * YEAR_MS });
   pass(rig, YEAR_MS);
-  configure(rig, { retentionMs });
+  rig.configure({ retentionMs });
   pass(rig, DAY_MS);
   assert.is(serials(rig).length, 1);
   assert.is(retentionStatus(rig.node.context).waitsFor?.reason, 'confirmation');
@@ -119,9 +115,9 @@ test("time spent under a peer's longer retention is not made up either", () => {
   const cluster = new Cluster(['a', 'b'], { policy: SHARED });
   const { rig } = issued(cluster.rig('a'));
   passAll(cluster, 0);
-  configure(cluster.rig('b'), LONGER);
+  cluster.rig('b').configure(LONGER);
   for (const ms of [0, YEAR_MS]) passAll(cluster, ms);
-  configure(cluster.rig('b'), SHARED);
+  cluster.rig('b').configure(SHARED);
   for (const ms of [0, 200_000]) passAll(cluster, ms);
   assert.is(serials(rig).length, 1);
 });
@@ -159,7 +155,7 @@ test("a new member's watermark is withdrawn if it covers what the others keep", 
 
 test('a node whose retention is raised before it has deleted restores the others', () => {
   const { cluster, url } = prunedWithoutC();
-  configure(cluster.rig('c'), LONGER);
+  cluster.rig('c').configure(LONGER);
   cluster.heal();
   cluster.run(180);
   assertWithdrawnOnce(cluster, url);
@@ -195,12 +191,12 @@ test('raising or removing the retention after a deletion leaves the watermark', 
     const rig = new Rig();
     rig.jumpClock(-YEAR_MS - DAY_MS);
     pass(rig, DAY_MS);
-    configure(rig, SHARED);
+    rig.configure(SHARED);
     issued(rig);
     pass(rig, YEAR_MS - DAY_MS);
     assert.equal(serials(rig), []);
     const before = watermark(rig);
-    configure(rig, LONGER);
+    rig.configure(LONGER);
     pass(rig, DAY_MS);
     const { database, metadata } = rig;
     const restarted = new Rig({ database, metadata, policy });
@@ -212,7 +208,7 @@ test('raising or removing the retention after a deletion leaves the watermark', 
 
 test('a node logs and prunes what the busy writer of a newer log has already pruned', () => {
   const { cluster, rig, client, url } = prunedWithoutC();
-  for (const each of cluster.rigs.values()) configure(each, { log: LOG });
+  for (const each of cluster.rigs.values()) each.configure({ log: LOG });
   cluster.heal();
   for (let turn = 0; turn < 24; turn++) {
     client.certificate([`${turn}.example.com`]);
@@ -225,7 +221,7 @@ test('a node logs and prunes what the busy writer of a newer log has already pru
 
 test('a node recovers a lost row while a stalled log holds up pruning', () => {
   const { cluster } = prunedWithoutC();
-  configure(cluster.rig('c'), { log: LOG });
+  cluster.rig('c').configure({ log: LOG });
   cluster.heal();
   cluster.run(120);
   const { database, metadata, now } = cluster.rig('c');

@@ -41,7 +41,7 @@ function restart(cluster: Cluster, node: string, protocol = PROTOCOL): void {
 
 function reload(cluster: Cluster, node: string, fingerprints: Fingerprints): void {
   const rig = cluster.rig(node);
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, fingerprints } });
+  rig.configure({ fingerprints });
 }
 
 test('nodes go by their announced names, unless those are missing, malformed or ambiguous', () => {
@@ -49,7 +49,7 @@ test('nodes go by their announced names, unless those are missing, malformed or 
   const names = () => Object.values(status(cluster, 'a').names);
   const rename = (node: string, name: string) => {
     const rig = cluster.rig(node);
-    rig.submit({ kind: 'configure', policy: { ...rig.policy, label: { name, version: '1.2.3' } } });
+    rig.configure({ label: { name, version: '1.2.3' } });
     cluster.run(2);
     return names();
   };

@@ -86,7 +86,7 @@ function clientWith(
   const accounts = { [client.kid!.split('/').at(-1)!]: account };
   const policy = { ...everyone, bindings: { [KID]: ofKey }, accounts };
   const rules = buildRules(configWith({ policy, 'profiles.providers.local': PROVIDER }))!;
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, rules } });
+  rig.configure({ rules });
   return client;
 }
 

@@ -99,7 +99,7 @@ test('a multi-account key keeps binding until it is revoked, whatever happens to
     client.register({ externalAccountBinding: client.binding('key-1', SECRET) });
   for (const client of clients.slice(0, 2)) accepted(register(client), 201);
   // As on a node whose configuration has not been updated yet.
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, sharedEabKeys: new Set() } });
+  rig.configure({ sharedEabKeys: new Set() });
   accepted(register(clients[2]!), 201);
   refused(register(new Client(rig)), 'unauthorized', /has already been used/);
   for (const client of clients) accepted(client.post(path(client.kid), {}), 200);

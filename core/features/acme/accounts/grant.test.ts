@@ -122,7 +122,7 @@ test('revoking the key stops the renewals of a STAR order', () => {
 
 test('a key from a config file does not inherit the grants of its ID', () => {
   const { rig } = granted();
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, eabKeys: new Map([[KID, SECRET]]) } });
+  rig.configure({ eabKeys: new Map([[KID, SECRET]]) });
   assert.is(statusOf(boundClient(rig), HOST), 'pending');
 });
 

@@ -163,7 +163,7 @@ test('a device that is taken off the list after its attestation gets no certific
   owner.attest(order);
   const { rig } = owner;
   const attestation = { ...rig.policy.attestation!, devices: new Set(['78']) };
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, attestation } });
+  rig.configure({ attestation });
   refused(owner.request(order, HASH), 'rejectedIdentifier', /list of allowed devices/, 403);
 });
 

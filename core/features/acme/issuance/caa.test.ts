@@ -82,7 +82,7 @@ test('a validation accepts the identities of every CA that takes orders, and sig
 test('a CA that gains a CAA identity checks names that were validated before it had one', () => {
   const client = createFixture({ ...FIRST, caaIdentities: [] });
   client.certificate(['www.example.com']);
-  client.rig.submit({ kind: 'configure', policy: { ...client.rig.policy, cas: [FIRST] } });
+  client.rig.configure({ cas: [FIRST] });
   client.certificate(['www.example.com']);
   assert.equal(caaRequests(client)?.[0]?.caaIdentities, ['first.test']);
 });

@@ -59,7 +59,7 @@ test('without a log, an order waits until there is one or the order expires', ()
   const { client, url, status } = ordered(rig, 'a.test');
   assert.is(status, 'processing');
   const late = { database: new Map(rig.database), metadata: new Map(rig.metadata) };
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, log } });
+  rig.configure({ log });
   for (let step = 0; step < 4; step++) rig.advance(LOG_LIMITS.logSignPauseMs);
   assert.is(client.post(url, undefined).body['status'], 'valid');
 
@@ -175,7 +175,7 @@ test('an order that is denied after a restart does not hold up others in the sam
     metadata: rig.metadata,
   });
   const rules = { excluded: { dns: ['a.test'] }, bindings: new Map(), accounts: new Map() };
-  next.submit({ kind: 'configure', policy: { ...next.policy, rules } });
+  next.configure({ rules });
   for (let i = 0; i < 6; i++) next.advance(10_000);
   const statuses = next.select({ kind: 'order', limit: 9 }).map(({ fields }) => fields['status']);
   assert.equal(statuses.sort(), ['invalid', 'valid']);

@@ -224,10 +224,6 @@ function imposing(on: { all?: string; key?: string; account?: readonly [string, 
   return { rules: { ...rule(on.all), bindings: new Map([[KID, rule(on.key)]]), accounts } };
 }
 
-function reload(rig: Rig, changes: object): void {
-  rig.submit({ kind: 'configure', policy: { ...rig.policy, ...changes } });
-}
-
 test('a key cannot impose a profile that is unknown or closed to it', () => {
   const rig = rigWith({ closed: profile({ allowedBindings: ['other'] }) });
   assert.match(createKey(rig, { profile: 'short' }).body['fix'], /offers closed$/);
@@ -252,7 +248,7 @@ test('an imposed profile cannot be escaped by naming none, another, or another d
   refused(client.post('/acme/profile/long/new-order', { identifiers }), 'invalidProfile', refusal);
   rig.administer({ kind: 'revoke-eab', kid: KID });
   assert.is(client.order(NAMES).body['profile'], 'short');
-  reload(rig, { profiles: new Map() });
+  rig.configure({ profiles: new Map() });
   refused(client.order(NAMES), 'invalidProfile', refusal);
 });
 
@@ -261,7 +257,7 @@ test("the account's setting overrides its key's, then the key's own profile, the
   accepted(createKey(rig, { profile: 'own' }));
   const client = boundClient(rig);
   const given = (on: Parameters<typeof imposing>[0], to = client) => {
-    reload(rig, imposing({ all: 'all', ...on }));
+    rig.configure(imposing({ all: 'all', ...on }));
     return to.order(NAMES).body['profile'];
   };
   assert.is(given({}, Client.registered(rig)), 'all');
@@ -274,7 +270,7 @@ test('an order from before a profile was imposed cannot be finalized', () => {
   const client = offering({ short: profile() });
   const order = client.order(NAMES).body;
   client.prove(order);
-  reload(client.rig, imposing({ all: 'short' }));
+  client.rig.configure(imposing({ all: 'short' }));
   refused(client.finalize(order), 'invalidProfile', /must use the profile "short"/);
 });
 
@@ -285,7 +281,7 @@ test('while the cluster has an older node, a key that imposes a profile is of no
   cluster.run(4);
   const [a, b] = [cluster.rig('a'), cluster.rig('b')];
   assert.is(createKey(a, { profile: 'short' }).status, 409);
-  reload(a, { eabKeys: new Map([[KID, SECRET]]), ...imposing({ key: 'short' }) });
+  a.configure({ eabKeys: new Map([[KID, SECRET]]), ...imposing({ key: 'short' }) });
   cluster.run(2);
   refused(registerWithKey(new Client(a)), 'serverInternal', /finish upgrading/, 503);
   refused(registerWithKey(new Client(b)), 'unauthorized', /unknown/);
@@ -321,7 +317,7 @@ test("a CA's directory gives the first of its profiles that the account may use"
   assert.is(retired['revokeCert'], client.get('/acme/directory').body['revokeCert']);
   refused(client.post(path(retired['newOrder']), { identifiers }), 'malformed', /is retired/, 403);
   refused(client.post('/acme/none/new-order', { identifiers }), 'malformed', /no CA "none"/, 404);
-  reload(client.rig, { profiles: new Map([['closed', closed]]) });
+  client.rig.configure({ profiles: new Map([['closed', closed]]) });
   refused(client.post(path(newOrder), { identifiers }), 'invalidProfile', /not allowed to use/);
 });
 
@@ -338,7 +334,7 @@ test('a CA that needs no profile issues the default certificate with its current
   const { request } = client.rig.effects.find((effect) => effect.kind === 'issue')!;
   assert.equal([request.ca, request.terms], ['lab.2', undefined]);
   refused(client.get('/acme/lab.2/directory'), 'malformed', /./, 404);
-  reload(client.rig, imposing({ all: 'short' }));
+  client.rig.configure(imposing({ all: 'short' }));
   refused(client.post(path(newOrder), { identifiers }), 'invalidProfile', /must use the profile/);
 });
 
@@ -349,7 +345,7 @@ test('an open order without a profile cannot be finalized once its CA requires o
   const order = client.post('/acme/lab/new-order', { identifiers }).body;
   client.prove(order);
   const profiles = new Map([['lab', profile({}, { ca: 'lab' })]]);
-  reload(client.rig, { cas: [ca, lab], profiles });
+  client.rig.configure({ cas: [ca, lab], profiles });
   refused(client.finalize(order), 'invalidProfile', /"lab" now issues only through profiles/);
 });
 
@@ -358,7 +354,7 @@ test('a retired CA does not sign an open order whose profile has moved to anothe
   const client = offering({ short: profile({}, { ca: 'lab' }) }, { cas });
   const order = client.post('/acme/lab/new-order', { identifiers }).body;
   client.prove(order);
-  reload(client.rig, { profiles: new Map([['short', profile()]]) });
+  client.rig.configure({ profiles: new Map([['short', profile()]]) });
   refused(client.finalize(order), 'invalidProfile', /"lab" is retired/);
 });
 
