@@ -8,10 +8,11 @@ import { changedMetadata, replicaFrom } from './crdt/metadata.ts';
 import { keyText, type StoredRecord } from './crdt/record.ts';
 import type { ReplicaState } from './crdt/replica.ts';
 import { LOST_KEY } from './features/acme/records/journal-rules.ts';
+import { run } from './features/journal/testing/rehearsal.ts';
 import { CrlScan } from './features/revocation/crl-entries.ts';
 import { toBase64Url } from './lib/bytes.ts';
 import { DAY_MS, formatTime } from './lib/time.ts';
-import { type Command, SCHEMA } from './modules.ts';
+import { SCHEMA } from './modules.ts';
 import {
   addEntry,
   beginReplay,
@@ -21,7 +22,7 @@ import {
   planReplay,
   replay,
 } from './runtime/journal.ts';
-import { Client, type JsonBody, path, type Reply, read, serialIn } from './testing/client.ts';
+import { administer, Client, type JsonBody, path, type Reply, serialIn } from './testing/client.ts';
 import { accepted, refused } from './testing/expect.ts';
 import { Rig, type RigOptions } from './testing/rig.ts';
 
@@ -35,9 +36,6 @@ const MAPPING = {
 const SECRET = new Uint8Array(32).fill(7);
 
 type Backup = Required<Pick<RigOptions, 'database' | 'metadata'>>;
-
-const send = (rig: Rig, command: Command): Reply => read(rig.administer(command)!);
-const run = (rig: Rig, command: Command): JsonBody => accepted(send(rig, command)).body;
 
 function backUp({ database, metadata }: Rig): Backup {
   return { database: new Map(database), metadata: new Map(metadata) };
@@ -95,7 +93,10 @@ function withOperators(): Rig {
 }
 
 function identify(rig: Rig, credential: string): Reply {
-  return send(rig, { kind: 'identify', proof: { kind: 'token', operator: 'jane', credential } });
+  return administer(rig, {
+    kind: 'identify',
+    proof: { kind: 'token', operator: 'jane', credential },
+  });
 }
 
 function logIn(rig: Rig, groups: string, clientId = 'akamu'): Reply {
@@ -107,12 +108,12 @@ function logIn(rig: Rig, groups: string, clientId = 'akamu'): Reply {
     subject: `sam-${clientId}`,
     claims,
   };
-  return send(rig, { kind: 'oidc-login', ...person, mapping: MAPPING });
+  return administer(rig, { kind: 'oidc-login', ...person, mapping: MAPPING });
 }
 
 function useSession(rig: Rig, { body: { id, mark, sinceMs } }: Reply): number {
   const proof = { kind: 'session', operator: id, mark, sinceMs } as const;
-  return send(rig, { kind: 'identify', proof, mapping: MAPPING }).status;
+  return administer(rig, { kind: 'identify', proof, mapping: MAPPING }).status;
 }
 
 function crlOf(rig: Rig, nowMs: number) {
@@ -291,10 +292,10 @@ test('a new token does not bring back a replaced client certificate', () => {
   run(rig, { kind: 'change-operator', operator: 'jane', certificate: '' });
   const restored = restore(rig, backup);
   const proof = { kind: 'certificate', certificate: THIRD!, serial: '01' } as const;
-  assert.is(send(restored, { kind: 'identify', proof }).status, 401);
+  assert.is(administer(restored, { kind: 'identify', proof }).status, 401);
   run(restored, { kind: 'change-operator', operator: 'jane', credential: NEW! });
   assert.equal(
-    [send(restored, { kind: 'identify', proof }).status, identify(restored, NEW!).status],
+    [administer(restored, { kind: 'identify', proof }).status, identify(restored, NEW!).status],
     [401, 200],
   );
 });

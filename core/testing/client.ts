@@ -8,6 +8,7 @@ import type { ChallengeType } from '../features/acme/contract/validation.ts';
 import { toBase64Url, toUtf8 } from '../lib/bytes.ts';
 import { MAC_ALGORITHMS, type MacAlgorithm } from '../lib/jws-algorithm.ts';
 import type { WebResponse } from '../lib/web.ts';
+import type { Command } from '../modules.ts';
 import { BASE_URL, encodeCsr, PRIMITIVES, Rig } from './rig.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: a test says what it expects of every member it reads.
@@ -234,4 +235,9 @@ export function issue(rig: Rig, name: string): void {
   const client = new Client(rig);
   client.register();
   client.certificate([name]);
+}
+
+/** Runs an operator command that must not wait, and reads its response. */
+export function administer(rig: Rig, command: Command): Reply {
+  return read(rig.administer(command)!);
 }

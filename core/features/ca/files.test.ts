@@ -1,19 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Command } from '../../modules.ts';
-import { read } from '../../testing/client.ts';
+import { administer } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { Rig } from '../../testing/rig.ts';
 import { CA_FILES_PAGE, CHAIN_LABEL, MAX_CA_FILE_LENGTH } from './files.ts';
 import { type CaIssuer, NO_CA_RECORDS } from './records.ts';
-
-function administer(
-  rig: Rig,
-  command: Command,
-): { status: number; body: ReturnType<typeof read>['body'] } {
-  const { status, body } = read(rig.administer(command)!);
-  return { status, body };
-}
 
 test('CA files added on one node replicate to all nodes, including the sealed key', () => {
   const cluster = new Cluster(['a', 'b']);

@@ -1,17 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
-import type { Command } from '../../modules.ts';
-import { Client, type JsonBody, read } from '../../testing/client.ts';
+import { administer, Client } from '../../testing/client.ts';
 import { Cluster, descriptorOf } from '../../testing/cluster.ts';
 import { Rig } from '../../testing/rig.ts';
 
 const MAY = { kind: 'may-rotate' } as const;
-
-function administer(rig: Rig, command: Command): { readonly status: number; body: JsonBody } {
-  const { status, body } = read(rig.administer(command)!);
-  return { status, body };
-}
 
 /** The node with its nth key. */
 function renewed(node: string, n: number): NodeDescriptor {
@@ -60,7 +54,8 @@ test('a second rotation waits until all live members have the first, and lists t
   const cluster = new Cluster(['a', 'b', 'c']);
   cluster.run(3);
   const a = cluster.rig('a');
-  assert.equal(administer(a, MAY), { status: 200, body: { node: 'a' } });
+  const allowed = administer(a, MAY);
+  assert.equal([allowed.status, allowed.body], [200, { node: 'a' }]);
   rotate(a, renewed('a', 1));
   const { status, body } = administer(a, MAY);
   assert.is(status, 409);

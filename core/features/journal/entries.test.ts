@@ -4,7 +4,7 @@ import { first } from '../../crdt/lattice.ts';
 import { type Draft, keyText } from '../../crdt/record.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import { DAY_MS } from '../../lib/time.ts';
-import { Client, path, serialIn } from '../../testing/client.ts';
+import { administer, Client, path, serialIn } from '../../testing/client.ts';
 import { Cluster, urlOf } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { Rig } from '../../testing/rig.ts';
@@ -18,7 +18,6 @@ import {
   OTHER_TOKEN,
   rehearse,
   run,
-  send,
   TOKEN,
   useToken,
   withAutoRenewal,
@@ -233,7 +232,7 @@ for (const [noun, change, outcome] of [
       noun,
     );
     const proof = { kind: 'session', operator: 'jane', mark, sinceMs } as const;
-    assert.match(send(rig, { kind: 'identify', proof }).text, outcome);
+    assert.match(administer(rig, { kind: 'identify', proof }).text, outcome);
     accepted(useToken(rig, 'root'));
   });
 

@@ -4,7 +4,7 @@ import type { Draft } from '../../crdt/record.ts';
 import { OWNERSHIP_TTL_MS } from '../../lease/leases.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import type { Command } from '../../modules.ts';
-import { Client, path, type Reply, serialIn } from '../../testing/client.ts';
+import { administer, Client, path, type Reply, serialIn } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, POLICY, PRIMITIVES, plainIssue, Rig } from '../../testing/rig.ts';
@@ -20,7 +20,6 @@ import {
   OTHER_TOKEN,
   rehearse,
   run,
-  send,
   TOKEN,
   useToken,
   withAutoRenewal,
@@ -69,18 +68,18 @@ function assertHeld(rig: Rig, held: Held, requests: readonly (() => Reply)[], st
 
 function useSession(rig: Rig, { body: { id, mark, sinceMs } }: Reply): Reply {
   const proof = { kind: 'session', operator: id, mark, sinceMs } as const;
-  return send(rig, { kind: 'identify', proof, mapping: MAPPING });
+  return administer(rig, { kind: 'identify', proof, mapping: MAPPING });
 }
 
 function useCertificate(rig: Rig, serial = '01', otherIssuers: readonly string[] = []): Reply {
   const proof = { kind: 'certificate', certificate: FINGERPRINT, serial, otherIssuers } as const;
-  return send(rig, { kind: 'identify', proof });
+  return administer(rig, { kind: 'identify', proof });
 }
 
 function logIn(rig: Rig, { groups = 'admins', clientId = 'akamu', oid = 'sam' } = {}): Reply {
   const person = { clientId, isPairwise: true, subject: `${oid}-${clientId}` };
   const claims = [{ groups, tid: 'tenant', oid }];
-  return send(rig, {
+  return administer(rig, {
     kind: 'oidc-login',
     issuer: MAPPING.issuer,
     ...person,
@@ -195,7 +194,7 @@ test('a held operator ends access without credentials, but the host can create o
     role: 'administrator',
     credential: TOKEN,
   } as const;
-  assertHeld(rig, entries, [() => send(rig, { ...create, isFirst: true })]);
+  assertHeld(rig, entries, [() => administer(rig, { ...create, isFirst: true })]);
   const holding = new Rig({ policy: heldPolicy(entries) });
   run(holding, create);
   accepted(useToken(holding, 'new'));
@@ -304,7 +303,7 @@ test('a key whose compromise is held gets no certificate and no account', () => 
   const serial = serialIn(client.certificate(['b.example']).url);
   const order = readyOrder(client);
   const entries = rehearse(rig, (copy) => run(copy, { kind: 'revoke', serial, reason: 1 }));
-  assertHeld(rig, entries, [() => client.finalize(order), () => send(rig, MANUAL)]);
+  assertHeld(rig, entries, [() => client.finalize(order), () => administer(rig, MANUAL)]);
   const report = entries.find(({ kind }) => kind === 'compromised-key')!;
   for (const use of [
     (next: Client) => next.register(),
@@ -346,7 +345,7 @@ test('a CA whose key is held issues nothing, but revokes and publishes its CRL',
   assertHeld(rig, 'CA key', [
     () => client.order(['c.example']),
     () => client.finalize(order),
-    () => send(rig, MANUAL),
+    () => administer(rig, MANUAL),
   ]);
   hold(rig, 'CA key');
   accepted(client.revoke(pem));

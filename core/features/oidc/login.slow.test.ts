@@ -1,8 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { keyText } from '../../crdt/record.ts';
-import type { Command } from '../../modules.ts';
-import { type Reply, read } from '../../testing/client.ts';
+import { administer, type Reply } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { Rig } from '../../testing/rig.ts';
 import { MAX_PEOPLE } from './login.ts';
@@ -14,8 +13,6 @@ const ENTRA = { tid: 't', oid: 'o', preferred_username: JANE };
 const NEW_CLIENT = { clientId: 'new' };
 const credential = 'A'.repeat(43);
 
-const send = (rig: Rig, command: Command): Reply => read(rig.administer(command)!);
-
 function logIn(rig: Rig, subject: string, claims = {}, more = {}): Reply {
   const all = [{ groups: 'admins', ...claims }];
   const login = {
@@ -26,16 +23,22 @@ function logIn(rig: Rig, subject: string, claims = {}, more = {}): Reply {
     claims: all,
     mapping,
   };
-  return send(rig, { kind: 'oidc-login', ...login, ...more });
+  return administer(rig, { kind: 'oidc-login', ...login, ...more });
 }
 
 function useSession(rig: Rig, { body: { id, mark, sinceMs } }: Reply, changes = {}): number {
   const proof = { kind: 'session', operator: id, mark, sinceMs } as const;
-  return send(rig, { kind: 'identify', proof, mapping: { ...mapping, ...changes } }).status;
+  return administer(rig, { kind: 'identify', proof, mapping: { ...mapping, ...changes } }).status;
 }
 
 function createOperator(rig: Rig, name: string): Reply {
-  return send(rig, { kind: 'create-operator', operator: 'ci', name, role: 'ca_ra', credential });
+  return administer(rig, {
+    kind: 'create-operator',
+    operator: 'ci',
+    name,
+    role: 'ca_ra',
+    credential,
+  });
 }
 
 test('only the issuer and the subject identify a person', () => {
@@ -74,7 +77,7 @@ test('under a new client ID, the stable ID finds the same operator, even if it i
   assert.is.not(logIn(rig, 'other', { oid: 'o' }, NEW_CLIENT).body['id'], id);
   assert.is(logIn(rig, 'new', ENTRA, NEW_CLIENT).body['id'], id);
   assert.is(logIn(rig, 'new', ENTRA, NEW_CLIENT).body['id'], id);
-  send(rig, { kind: 'disable-operator', operator: id });
+  administer(rig, { kind: 'disable-operator', operator: id });
   assert.match(logIn(rig, 'third', ENTRA, { clientId: 'third' }).body['error'], 'disabled');
 });
 
@@ -83,7 +86,7 @@ test('without a stable ID, an address keeps a disabled person out, but admits no
   const { id } = logIn(rig, 'old', { upn: JANE }).body;
   const second = logIn(rig, 'new', { upn: JANE }, NEW_CLIENT);
   assert.is.not(second.body['id'], id);
-  send(rig, { kind: 'disable-operator', operator: id });
+  administer(rig, { kind: 'disable-operator', operator: id });
   assert.is(useSession(rig, second), 401);
   const again = logIn(rig, 'third', { upn: JANE.toUpperCase() }, { clientId: 'third' });
   assert.match(again.body['error'], 'disabled');
@@ -97,7 +100,7 @@ test('an operator from before logins were recorded keeps their identity, or stay
     const rig = new Rig();
     const session = logIn(rig, 'old', { upn: JANE });
     const { id } = session.body;
-    if (isDisabled) send(rig, { kind: 'disable-operator', operator: id });
+    if (isDisabled) administer(rig, { kind: 'disable-operator', operator: id });
     const record = rig.record('operator', id);
     const { login: _, ...fields } = record.fields;
     const database = new Map(rig.database).set(keyText(record), { ...record, fields });
@@ -130,7 +133,7 @@ test('without UserInfo, the ID token decides, and the last address is kept', () 
   const failed = { userInfoError: 'HTTP 401' };
   logIn(rig, 'jane', { upn: JANE });
   const session = logIn(rig, 'jane', {}, failed);
-  assert.is(send(rig, { kind: 'operators' }).body['operators'][0].lastLogin.address, JANE);
+  assert.is(administer(rig, { kind: 'operators' }).body['operators'][0].lastLogin.address, JANE);
   assert.match(
     logIn(rig, 'jane', { groups: [] }, failed).body['error'],
     'UserInfo failed (HTTP 401)',
@@ -147,26 +150,29 @@ test('after a partition, the later login counts, however many the other side had
   logIn(cluster.rig('b'), 'jane', { groups: 'owners' });
   cluster.heal();
   cluster.run(8);
-  const [jane] = send(cluster.rig('a'), { kind: 'operators' }).body['operators'];
+  const [jane] = administer(cluster.rig('a'), { kind: 'operators' }).body['operators'];
   assert.equal(jane.lastLogin.values, ['owners']);
 });
 
 test('a person whose login was denied does not count as the other administrator', () => {
   const rig = new Rig();
   const root = { operator: 'root', name: 'root', role: 'administrator', credential } as const;
-  send(rig, { kind: 'create-operator', ...root });
+  administer(rig, { kind: 'create-operator', ...root });
   logIn(rig, 'jane');
   logIn(rig, 'jane', { groups: [] });
-  assert.is(send(rig, { kind: 'disable-operator', operator: 'root' }).status, 409);
+  assert.is(administer(rig, { kind: 'disable-operator', operator: 'root' }).status, 409);
 });
 
 test('a person can be disabled, even as the last administrator, but not changed or deleted', () => {
   const rig = new Rig();
   const session = logIn(rig, 'jane');
   const operator = 'oidc:jane';
-  assert.is(send(rig, { kind: 'change-operator', operator, credential }).status, 409);
-  assert.is(send(rig, { kind: 'disable-operator', operator }).status, 200);
-  assert.match(send(rig, { kind: 'delete-operator', operator }).body['error'], 'single sign-on');
+  assert.is(administer(rig, { kind: 'change-operator', operator, credential }).status, 409);
+  assert.is(administer(rig, { kind: 'disable-operator', operator }).status, 200);
+  assert.match(
+    administer(rig, { kind: 'delete-operator', operator }).body['error'],
+    'single sign-on',
+  );
   assert.is(useSession(rig, session), 401);
   assert.match(logIn(rig, 'jane').body['error'], 'permanently disabled');
 });
@@ -197,7 +203,7 @@ test('people have a limit of their own, and disabling one makes room', () => {
   assert.match(logIn(rig, 'late').body['error'], 'limit');
   assert.is(logIn(rig, '0').status, 200);
   assert.is(createOperator(rig, 'ci').status, 200);
-  send(rig, { kind: 'disable-operator', operator: 'oidc:0' });
+  administer(rig, { kind: 'disable-operator', operator: 'oidc:0' });
   assert.is(logIn(rig, 'late').status, 200);
 });
 

@@ -5,17 +5,13 @@ import * as assert from 'uvu/assert';
 import { type Last, last, registerValue } from '../../crdt/lattice.ts';
 import type { Json } from '../../lib/json.ts';
 import { isWithin } from '../../lib/role.ts';
-import { Client, type Reply, read } from '../../testing/client.ts';
+import { administer, Client, type Reply, read } from '../../testing/client.ts';
 import { Rig } from '../../testing/rig.ts';
-import type { OperatorCommand, OperatorProof } from './contract.ts';
+import type { OperatorProof } from './contract.ts';
 
 const TOKEN = 'token'.padEnd(43, 'x');
 const CERTIFICATE = 'certificate'.padEnd(43, 'x');
 const [ID, NAME] = ['id-of-ci', 'ci'];
-
-function administer(rig: Rig, command: OperatorCommand): Reply {
-  return read(rig.administer(command)!);
-}
 
 function rigWith(cas: readonly string[]): Rig {
   const rig = new Rig();

@@ -2,17 +2,13 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ROLES } from '../../lib/role.ts';
 import { DAY_MS } from '../../lib/time.ts';
-import { type Reply, read } from '../../testing/client.ts';
+import { administer, type Reply } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { Rig } from '../../testing/rig.ts';
 import type { OperatorCommand, OperatorProof } from './contract.ts';
 import { MAX_OPERATORS, OPERATOR } from './operator.ts';
 
 const hashOf = (text: string): string => text.padEnd(43, 'x');
-
-function administer(rig: Rig, command: OperatorCommand): Reply {
-  return read(rig.administer(command)!);
-}
 
 function create(rig: Rig, name: string, more: object = {}): Reply {
   const credential = hashOf(name);

@@ -8,7 +8,7 @@ import type { Json } from '../../lib/json.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import type { Command } from '../../modules.ts';
 import { incomingRedeem } from '../../testing/calls.ts';
-import { Client, type JsonBody, read } from '../../testing/client.ts';
+import { administer, Client, type JsonBody } from '../../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../../testing/cluster.ts';
 import { nodeRecord } from '../../testing/node-record.ts';
 import type { Rig } from '../../testing/rig.ts';
@@ -16,11 +16,6 @@ import { Effects } from '../effects.ts';
 import { Links } from '../links/links.ts';
 import { type NodeDescriptor, nonceIssuerId, readDescriptor } from './descriptor.ts';
 import { Membership } from './membership.ts';
-
-function administer(rig: Rig, command: Command): { readonly status: number; body: JsonBody } {
-  const { status, body } = read(rig.administer(command)!);
-  return { status, body };
-}
 
 function membersOf(rig: Rig): readonly string[] {
   const emitted = rig.effects.filter((effect) => effect.kind === 'members');

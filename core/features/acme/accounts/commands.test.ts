@@ -2,18 +2,13 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64Url } from '../../../lib/bytes.ts';
 import { LIMITS } from '../../../lib/limits.ts';
-import type { Command } from '../../../modules.ts';
-import { Client, derOf, type Reply, read, serialIn } from '../../../testing/client.ts';
+import { administer, Client, derOf, type Reply, serialIn } from '../../../testing/client.ts';
 import { Cluster } from '../../../testing/cluster.ts';
 import { accepted, refused } from '../../../testing/expect.ts';
 import { Rig } from '../../../testing/rig.ts';
 
 const SECRET = new TextEncoder().encode('the secret of the first client!!');
 const KEYS = new Map([['key-1', SECRET]]);
-
-function administer(rig: Rig, command: Command): Reply {
-  return read(rig.administer(command)!);
-}
 
 /** Asserts that a command is rejected with an error and a fix. */
 function denied(reply: Reply, status: number, error: RegExp, fix: RegExp): void {

@@ -5,11 +5,11 @@ import { DAY_MS, formatTime } from '../../../lib/time.ts';
 import { type Command, SCHEMA } from '../../../modules.ts';
 import { entriesFor } from '../../../runtime/journal.ts';
 import {
+  administer,
   Client,
   type JsonBody,
   path,
   type Reply,
-  read,
   serialIn,
 } from '../../../testing/client.ts';
 import { accepted } from '../../../testing/expect.ts';
@@ -19,12 +19,8 @@ export const TOKEN = 'A'.repeat(43);
 export const OTHER_TOKEN = 'B'.repeat(43);
 export const FINGERPRINT = 'C'.repeat(43);
 
-export function send(rig: Rig, command: Command): Reply {
-  return read(rig.administer(command)!);
-}
-
 export function run(rig: Rig, command: Command): JsonBody {
-  return accepted(send(rig, command)).body;
+  return accepted(administer(rig, command)).body;
 }
 
 export function journalOf({ database }: Rig): readonly Draft[] {
@@ -100,5 +96,5 @@ export function withOperators(rig: Rig = new Rig()): Rig {
 }
 
 export function useToken(rig: Rig, operator = 'jane', credential: string = TOKEN): Reply {
-  return send(rig, { kind: 'identify', proof: { kind: 'token', operator, credential } });
+  return administer(rig, { kind: 'identify', proof: { kind: 'token', operator, credential } });
 }
