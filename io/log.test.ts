@@ -58,7 +58,7 @@ test('messages below the level are dropped, and the level can change', () => {
   assert.equal(lines, ['WARN t: yes\n', 'DEBUG t: now\n']);
 });
 
-test('the first-contact line matches the cluster page exactly', () => {
+test('the gossip lines that scripts wait for keep their text format', () => {
   const { log, lines } = capture();
   log.info('gossip', 'first-contact merge complete', {
     peer: 'http://node2.acme.internal:8081',

@@ -28,8 +28,8 @@ function orderPages(client: Client): string[][] {
 }
 
 test('RFC 8555 §7.3: a contact must be a mailto URL with a single plain address', () => {
-  const { client, rig } = { client: new Client(new Rig()), rig: new Rig() };
-  client.rig = rig;
+  const rig = new Rig();
+  const client = new Client(rig);
   const invalid = [
     'admin@example.com',
     'mailto:admin',

@@ -46,42 +46,42 @@ const EVENTS: { readonly [name: string]: (history: History) => void } = {
   failure: (history) => history.step(1, { kind: 'unreachable', peer: 'n0', reason: '' }),
 };
 
-for (const [events, hasReason] of Object.entries({
-  order: false,
-  forwarded: false,
-  'failure order': true,
-  'failure directory': false,
-  'failure sync delta sync delta order': false,
-  'failure sync sync delta delta order': true,
-  'order back-off': true,
-  'order removal': true,
-  'removal order': false,
-  'reversed cert': true,
-  'reversed order delta': true,
-  'key-scan order': false,
-})) {
+for (const [events, hasReason, why] of [
+  ['order', false, 'the creator is reachable, so the node can ask it'],
+  ['forwarded', false, 'being forwarded is not a failure'],
+  ['failure order', true, 'the creator is unreachable'],
+  ['failure directory', false, 'the directory needs no peer'],
+  ['failure sync delta sync delta order', false, 'two syncs in a row make the link steady again'],
+  ['failure sync sync delta delta order', true, 'overlapping syncs count as one'],
+  ['order back-off', true, 'a sync that must be resent, and is not, counts as failed'],
+  ['order removal', true, 'the creator was removed while the request waited'],
+  ['removal order', false, 'a creator that was already removed need not be asked'],
+  ['reversed cert', true, 'the URL names the creator, whose link is unsteady after a reverse sync'],
+  ['reversed order delta', true, 'the link was unsteady while the request waited'],
+  ['key-scan order', false, 'a key scan is not a failure'],
+] as const) {
   test(`a 503 has ${hasReason ? 'a' : 'no'} reason after: ${events}`, () => {
     const history = new History(reasonsFor503());
     history.step(1, TICK, [{ kind: 'members', members: MEMBERS, removed: [], leaving: [] }]);
     for (const event of events.split(' ')) EVENTS[event]!(history);
     const response = refusal('order', 503, 'serverInternal');
     history.step(1, TICK, [{ kind: 'respond', request: 1, response }]);
-    assert.is(history.findings.length, hasReason ? 0 : 1);
+    assert.is(history.findings.length, hasReason ? 0 : 1, why);
   });
 }
 
-for (const [events, hasReason] of Object.entries({
-  order: false,
-  'order sync': true,
-  'order sync delta': false,
-})) {
+for (const [events, hasReason, why] of [
+  ['order', false, 'the node was waiting for nothing'],
+  ['order sync', true, 'a sync is still unanswered'],
+  ['order sync delta', false, 'the sync was answered in time'],
+] as const) {
   test(`a long wait is ${hasReason ? 'a' : 'no'} reason for a 503 after: ${events}`, () => {
     const history = new History(reasonsFor503());
     history.step(1, TICK, [{ kind: 'members', members: MEMBERS, removed: [], leaving: [] }]);
     for (const event of events.split(' ')) EVENTS[event]!(history);
     const response = refusal('order', 503, 'serverInternal');
     history.step(1, TICK, [{ kind: 'respond', request: 1, response }], 60_000);
-    assert.is(history.findings.length, hasReason ? 0 : 1);
+    assert.is(history.findings.length, hasReason ? 0 : 1, why);
   });
 }
 
