@@ -14,7 +14,7 @@ import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
 import type { Context } from './command.ts';
 import { splitPhrase } from './layout.ts';
-import { type CommandRun, runCommand } from './testing/command.ts';
+import { adminConfig, type CommandRun, runCommand } from './testing/command.ts';
 
 const LONG_NAME = `${'long-'.repeat(11)}c.example.com`;
 
@@ -26,8 +26,7 @@ let validation: Awaited<ReturnType<Validator['validate']>> = { ok: true };
 
 test.before(async () => {
   member = await Member.start({ directory, name: 'a', validate: async () => validation });
-  config = join(directory, 'akamu.toml');
-  writeFileSync(config, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+  config = adminConfig(directory, member.port);
   const client = new AcmeClient();
   await client.register(member, { contact: ['mailto:\u202e&ops;@a.example'] });
   account = client.kid.split('/').at(-1)!;

@@ -1,5 +1,7 @@
 // Runs a command line in this process and captures its output.
 
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { COMMANDS, hostProof, previewCa } from '../../commands.ts';
 import { SCHEMA } from '../../testing/config.ts';
@@ -50,6 +52,30 @@ export async function runCommand(
   const code = await runCommandLine(args, fullContext, COMMANDS);
   assert.equal(commandErrors(err), [], 'every command in a message must parse');
   return { code, out, err };
+}
+
+/** Runs a command that must exit with `code`. */
+export async function runExpecting(
+  code: number,
+  args: readonly string[],
+  options?: RunOptions,
+): Promise<CommandRun> {
+  const run = await runCommand(args, options);
+  assert.is(run.code, code, `${args.join(' ')}: ${run.out}${run.err}`);
+  return run;
+}
+
+/** Returns the stdout and then the stderr of a command that must exit with `code`. */
+export async function outputOf(args: readonly string[], code = 0): Promise<string> {
+  const { out, err } = await runExpecting(code, args);
+  return out + err;
+}
+
+/** Writes a config file that sends commands to this admin port, and returns its path. */
+export function adminConfig(directory: string, port: number): string {
+  const file = join(directory, `${port}.toml`);
+  writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${port}"\n`);
+  return file;
 }
 
 /** The options of which a command has warned that they have no effect. */

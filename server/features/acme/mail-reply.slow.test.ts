@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
+import { adminConfig, type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { Member } from '../../testing/member.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../main.js', import.meta.url));
@@ -21,9 +21,8 @@ let mailFile = '';
 
 test.before(async () => {
   member = await Member.start({ directory, name: 'a' });
-  config = join(directory, 'akamu.toml');
+  config = adminConfig(directory, member.port);
   mailFile = join(directory, 'answer.eml');
-  writeFileSync(config, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
   writeFileSync(mailFile, MAIL);
 });
 test.after(() => member.close());

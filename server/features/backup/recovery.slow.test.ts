@@ -14,6 +14,7 @@ import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { AkamuProcess } from '../../../tools/rig/akamu-process.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { enter, filesIn } from '../../cli/testing/node-directory.ts';
+import { akamu } from '../journal/testing/host.ts';
 
 const WITH_KEYS = '--ca-files ../passphrase';
 const home = process.cwd();
@@ -21,12 +22,6 @@ const root = tempDir();
 let node: AkamuProcess;
 let serial = '';
 let issued = 0;
-
-async function akamu(line: string, code = 0): Promise<string> {
-  const run = await runCommand(line.split(' '));
-  assert.is(run.code, code, `${line}: ${run.out}${run.err}`);
-  return run.out + run.err;
-}
 
 async function issue(): Promise<string> {
   const file = `issued-${++issued}.crt`;

@@ -5,7 +5,7 @@ import { createServer, type RequestListener } from 'node:http';
 import * as assert from 'uvu/assert';
 import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
-import { runCommand } from '../../cli/testing/command.ts';
+import { runExpecting } from '../../cli/testing/command.ts';
 import { distinct } from '../../testing/distinct-host.ts';
 import { fixSuite, skipTime } from '../../testing/fixes.ts';
 import { FileNode } from './testing/file-node.ts';
@@ -21,16 +21,7 @@ function idOf(node: FileNode): string {
 }
 
 async function remove(on: FileNode, id: string): Promise<void> {
-  const { code, err } = await runCommand([
-    'node',
-    'remove',
-    '--force',
-    '--config',
-    on.file,
-    '--',
-    id,
-  ]);
-  assert.is(code, 0, err);
+  await runExpecting(0, ['node', 'remove', '--force', '--config', on.file, '--', id]);
 }
 
 async function pair() {

@@ -11,7 +11,7 @@ import * as assert from 'uvu/assert';
 import { toPem } from '../../../io/pki/pem.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Context } from '../../cli/command.ts';
-import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
+import { adminConfig, type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { Member } from '../../testing/member.ts';
 import { certified, type Holder, root } from '../acme/validate/testing/device.ts';
 
@@ -165,8 +165,7 @@ test('a missing permission is reported before the confirmation prompt', async ()
 });
 
 test('a user with neither access to the key nor a token is told what to do', async () => {
-  const file = join(directory, 'other.toml');
-  writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+  const file = adminConfig(directory, member.port);
   const { code, err } = await runCommand(['operator', 'list', '--config', file]);
   assert.is(code, 1);
   assert.match(

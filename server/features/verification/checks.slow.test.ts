@@ -11,6 +11,7 @@ import { OpensslPki } from '../../../tools/rig/openssl-pki.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { openTestbed } from '../../../tools/rig/testbed.ts';
 import { runCommand } from '../../cli/testing/command.ts';
+import { runOn } from '../ca/testing/command.ts';
 import type { ShownFinding } from '../overview/schemas.ts';
 
 const testbed = await openTestbed();
@@ -32,12 +33,10 @@ test.before.each(async () => {
 test.after.each(() => node.kill());
 test.after(() => testbed.close());
 
-/** Runs `akamu LINE`, in which `@name` is a file beside the CA's. Returns its output on one line. */
+/** Returns the JSON if the command asks for it, or else all its output on one line. */
 async function run(line: string, code = 0): Promise<string> {
-  const words = line.split(' ').map((word) => word.replace(/^@/, `${pki.directory}/`));
-  const { out, err, ...result } = await runCommand([...words, '--config', node.configFile]);
-  assert.is(result.code, code, `${line}: ${out}${err}`);
-  return words.includes('--json') ? out : (out + err).replace(/\s+/g, ' ');
+  const { out, text } = await runOn(node, line, code);
+  return line.includes('--json') ? out : text;
 }
 
 const read = (file: string) => readFileSync(pki.path(file), 'utf8');

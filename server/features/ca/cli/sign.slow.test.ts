@@ -12,9 +12,9 @@ import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { openTestbed } from '../../../../tools/rig/testbed.ts';
 import type { Context } from '../../../cli/command.ts';
-import { runCommand } from '../../../cli/testing/command.ts';
 import { sentenceParts } from '../../audit/sentences.ts';
 import { constraintsQuestion } from '../../cluster/cli/questions.ts';
+import { runOn } from '../testing/command.ts';
 
 const testbed = await openTestbed();
 /** Each test has its own. */
@@ -32,14 +32,8 @@ test.before.each(async () => {
 test.after.each(() => node.kill());
 test.after(() => testbed.close());
 
-/** Runs `akamu LINE`, in which `@name` is a file beside the CA's. */
-async function run(line: string, code = 0, context: Partial<Context> = {}) {
-  const words = line.split(' ').map((word) => word.replace(/^@/, `${pki.directory}/`));
-  const result = await runCommand([...words, '--config', node.configFile], context);
-  assert.is(result.code, code, `${line}: ${result.err}`);
-  return { ...result, text: (result.out + result.err).replace(/\s+/g, ' ') };
-}
-
+const run = (line: string, code = 0, context?: Partial<Context>) =>
+  runOn(node, line, code, context);
 const json = async (line: string) => JSON.parse((await run(`${line} --json`)).out);
 const read = (file: string) => readFileSync(pki.path(file), 'utf8');
 const serialIn = (file: string) => new X509Certificate(read(file)).serialNumber.toLowerCase();

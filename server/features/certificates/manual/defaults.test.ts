@@ -11,7 +11,7 @@ import { subsets } from '../../../../core/testing/combinations.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import { runCommand } from '../../../cli/testing/command.ts';
+import { runExpecting } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { configText, Member } from '../../../testing/member.ts';
 import { keyOptionsOf } from './files/options.ts';
@@ -50,9 +50,7 @@ test.before(async () => {
 test.after(() => member.close());
 
 async function akamu(...args: readonly string[]): Promise<string> {
-  const { code, out, err } = await runCommand([...args, '--config', join(directory, 'akamu.toml')]);
-  assert.is(code, 0, `${args.join(' ')}: ${err}`);
-  return out;
+  return (await runExpecting(0, [...args, '--config', join(directory, 'akamu.toml')])).out;
 }
 
 async function issue(...args: readonly string[]): Promise<X509Certificate> {

@@ -9,7 +9,7 @@ import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { copySqlite } from '../../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../../io/store/sql/sqlite-driver.ts';
 import { until } from '../../../../tools/rig/until.ts';
-import { runCommand } from '../../../cli/testing/command.ts';
+import { outputOf } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
 import { type Start, withMembers } from '../../../testing/members.ts';
@@ -82,10 +82,8 @@ export async function post(member: Member, path: string, body: object = {}): Pro
 }
 
 /** Runs a command in the current directory, which must end with this code. Returns all its output. */
-export async function akamu(line: string, code = 0): Promise<string> {
-  const run = await runCommand(line.split(' '));
-  assert.is(run.code, code, `${line}: ${run.out}${run.err}`);
-  return run.out + run.err;
+export function akamu(line: string, code = 0): Promise<string> {
+  return outputOf(line.split(' '), code);
 }
 
 /** Writes NAME.crt to the current directory, and returns its serial number. */

@@ -1,9 +1,7 @@
 // `akamu recall …` against a running server, and what happens to the certificates.
 
-import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
@@ -15,7 +13,7 @@ import {
   readAuthorityKeyIdentifier,
 } from '../../../../io/pki/x509/extension-reader.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { adminConfig, type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { openReader } from '../../../node/store.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { databaseConfig } from '../../../testing/config.ts';
@@ -31,8 +29,7 @@ let config = '';
 
 test.before(async () => {
   member = await Member.start({ directory, name: 'a' });
-  config = join(directory, 'akamu.toml');
-  writeFileSync(config, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+  config = adminConfig(directory, member.port);
   client = new AcmeClient();
   await client.register(member);
   for (const name of ['twin', 'twin', 'other']) await issue(name);
@@ -209,9 +206,8 @@ test('an interrupted recall reports its progress and how to resume', async () =>
     response.end(JSON.stringify(response.statusCode === 503 ? refused : answer));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const other = join(directory, 'other.toml');
   const { port } = server.address() as AddressInfo;
-  writeFileSync(other, `[admin]\nlisten_addr = "127.0.0.1:${port}"\n`);
+  const other = adminConfig(directory, port);
   const start = ['recall', 'start', '--ca', 'default', '--as', 'r8', '--yes', '--config', other];
   const { code, err } = await runCommand(start);
   server.close();

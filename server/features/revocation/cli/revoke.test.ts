@@ -9,7 +9,7 @@ import { shellWord } from '../../../../io/printable.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import type { Context } from '../../../cli/command.ts';
-import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { adminConfig, type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
 
@@ -34,8 +34,7 @@ async function akamuAt(
   args: readonly string[],
   context: Partial<Context> = {},
 ): Promise<CommandRun> {
-  const file = join(directory, `${port}.toml`);
-  writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${port}"\n`);
+  const file = adminConfig(directory, port);
   return runCommand([...args, '--config', file], context);
 }
 

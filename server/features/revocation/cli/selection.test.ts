@@ -1,16 +1,14 @@
 // Revoking and recalling by name, against a running server.
 
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import type { AdminServer } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
-import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { adminConfig, type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
 import type { CertificateItem } from '../../certificates/queries/certificates.ts';
@@ -30,8 +28,7 @@ test.before(async () => {
 test.after(() => member.close());
 
 function akamu(line: string, value: string, port = member.port): Promise<CommandRun> {
-  const file = join(directory, `${port}.toml`);
-  writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${port}"\n`);
+  const file = adminConfig(directory, port);
   return runCommand([...line.split(' '), value, '--config', file]);
 }
 

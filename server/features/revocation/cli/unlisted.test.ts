@@ -1,11 +1,10 @@
 // What the commands say about certificates whose CA is no longer configured, and so has no CRL.
 
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import { runCommand } from '../../../cli/testing/command.ts';
+import { adminConfig, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
 
@@ -25,8 +24,7 @@ async function startWith(id: string, names: readonly string[]): Promise<void> {
 }
 
 async function akamu(line: string) {
-  const file = join(directory, 'cli.toml');
-  writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+  const file = adminConfig(directory, member.port);
   const run = await runCommand([...line.split(' '), '--config', file]);
   return { ...run, err: run.err.replace(/\s+/g, ' ') };
 }

@@ -13,7 +13,7 @@ import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { until } from '../../../../tools/rig/until.ts';
-import { runCommand } from '../../../cli/testing/command.ts';
+import { outputOf, runCommand } from '../../../cli/testing/command.ts';
 import { UI } from '../../../console/paths.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
@@ -76,10 +76,8 @@ function issue(name: string, serial: string, extensions = 'leaf'): void {
   oldCa(`-in request.csr -out ${name}.pem -extensions ${extensions} -startdate ${inDays(-30)}`);
 }
 
-async function akamu(line: string, code = 0): Promise<string> {
-  const run = await runCommand([...line.split(' '), '--config', node.configFile]);
-  assert.is(run.code, code, `${line}: ${run.out}${run.err}`);
-  return run.out + run.err;
+function akamu(line: string, code = 0): Promise<string> {
+  return outputOf([...line.split(' '), '--config', node.configFile], code);
 }
 
 /** Waits until the finding has this text, or is absent. A slow check pauses for up to 5 minutes. */

@@ -22,7 +22,7 @@ import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { ShiftedClock } from '../../../../tools/rig/shifted-clock.ts';
-import { runCommand } from '../../../cli/testing/command.ts';
+import { outputOf, runCommand } from '../../../cli/testing/command.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
 const LONG = 'ff'.repeat(20);
@@ -65,10 +65,8 @@ function issue(
   oldCa(`-in ${name}.csr -out ${name}.pem ${flags}`.trim());
 }
 
-async function akamu(line: string, code = 0): Promise<string> {
-  const run = await runCommand([...line.split(' '), '--config', node.configFile]);
-  assert.is(run.code, code, `${line}: ${run.out}${run.err}`);
-  return run.out + run.err;
+function akamu(line: string, code = 0): Promise<string> {
+  return outputOf([...line.split(' '), '--config', node.configFile], code);
 }
 
 async function crlEntries() {

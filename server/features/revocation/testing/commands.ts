@@ -1,11 +1,9 @@
 // Runs commands against a member, and reads what the member publishes.
 
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { parseCrl, type RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { AdminFailure } from '../../../cli/admin-client.ts';
-import { runCommand } from '../../../cli/testing/command.ts';
+import { adminConfig, runCommand } from '../../../cli/testing/command.ts';
 import type { Member } from '../../../testing/member.ts';
 
 const directory = tempDir();
@@ -16,8 +14,7 @@ export async function akamuAt(
   args: readonly string[],
   beforeRequest: (request: string) => void = () => {},
 ): Promise<string> {
-  const file = join(directory, `${member.port}.toml`);
-  writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
+  const file = adminConfig(directory, member.port);
   const { code, out, err } = await runCommand([...args, '--config', file], {
     hostProof: async (_, { method, target, body }) => {
       try {
