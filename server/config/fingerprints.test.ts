@@ -4,9 +4,9 @@ import { isJson } from '../../core/crdt/canonical.ts';
 import { UNKNOWN_BOUNDS } from '../../core/crdt/lattice.ts';
 import { joinedConfig } from '../features/cluster/joined-config.ts';
 import { sharedSettings } from '../features/cluster/shared-settings.ts';
-import { readConfig } from '../testing/config.ts';
 import type { Config } from './config.ts';
 import { fingerprints } from './fingerprints.ts';
+import { parseConfig } from './testing/settings.ts';
 
 const KEY = new Uint8Array(32).fill(1);
 const [ONE, TWO] = ['A'.repeat(43), `${'B'.repeat(42)}A`];
@@ -14,9 +14,7 @@ const PROFILE =
   '[profiles.providers.own]\ntype = "builtin"\n[profiles.providers.own.profiles.short]\ndescription = "Short"\n';
 
 function configOf(text: string): Config {
-  const read = readConfig(text.includes('[gossip]') ? text : `${text}\n[gossip]`, 'test');
-  if (!read.ok) throw new Error(read.errors.map(({ message }) => message).join('\n'));
-  return read.config;
+  return parseConfig(text.includes('[gossip]') ? text : `${text}\n[gossip]`);
 }
 
 /** The names that both files have, with different values. */

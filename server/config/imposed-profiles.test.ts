@@ -2,8 +2,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { unenforceableProfiles } from '../features/acme/settings/policy.ts';
 import { readConfig } from '../testing/config.ts';
-import type { LoadedConfig } from './load.ts';
 import { reloadErrors } from './reload.ts';
+import { parseLoaded } from './testing/settings.ts';
 
 const PROFILES = `[profiles.providers.local]
 type = "builtin"
@@ -12,12 +12,6 @@ description = "lab"
 allowed_bindings = ["team"]
 `;
 const IMPOSED = `${PROFILES}[policy.bindings.team]\nprofile = "lab"\n`;
-
-function loaded(text: string): LoadedConfig {
-  const result = readConfig(text, 'akamu.toml');
-  assert.ok(result.ok, JSON.stringify(result));
-  return { ...result, file: 'akamu.toml', text };
-}
 
 test('a profile that is unknown, or closed to the key, cannot be imposed', () => {
   const errors = {
@@ -34,7 +28,9 @@ test('a profile that is unknown, or closed to the key, cannot be imposed', () =>
 
 test('older nodes block only a reload that imposes a profile where there was none', () => {
   const lines = (before: string, after: string) => {
-    return unenforceableProfiles(loaded(before).config, loaded(after)).map(({ line }) => line);
+    return unenforceableProfiles(parseLoaded(before).config, parseLoaded(after)).map(
+      ({ line }) => line,
+    );
   };
   assert.equal(lines(PROFILES, IMPOSED), [7]);
   assert.equal(lines(IMPOSED, `${IMPOSED}orders_per_account = 5\n`), []);
@@ -42,7 +38,7 @@ test('older nodes block only a reload that imposes a profile where there was non
 });
 
 test('a file that has lost its [policy] does not lift an imposed profile', () => {
-  assert.is(reloadErrors(loaded(IMPOSED).config, loaded(PROFILES)).length, 1);
+  assert.is(reloadErrors(parseLoaded(IMPOSED).config, parseLoaded(PROFILES)).length, 1);
 });
 
 test.run();

@@ -1,15 +1,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readConfig } from '../testing/config.ts';
 import type { Config } from './config.ts';
 import { ownUrl, sharesAdminPort } from './peer-address.ts';
+import { parseConfig } from './testing/settings.ts';
 
 const PEERS = 'peers = ["http://node2.acme.internal:8081", "http://node3.acme.internal:8081"]\n';
 
 function configOf(gossip: string): Config {
-  const result = readConfig(`[gossip]\n${gossip}`, 'akamu.toml');
-  assert.ok(result.ok, JSON.stringify(result));
-  return result.config;
+  return parseConfig(`[gossip]\n${gossip}`);
 }
 
 test('the admin port is shared only if peers on other hosts have no other way in', () => {

@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readConfig, SCHEMA } from '../testing/config.ts';
-import type { Config } from './config.ts';
 import { type ConfigError, renderErrors } from './error.ts';
 import { fieldName, isSection, type SettingTable } from './setting/setting.ts';
+import { parseConfig } from './testing/settings.ts';
 
 const KEY = 'c'.repeat(43).replace(/c$/, 'A');
 
@@ -11,12 +11,6 @@ function errorsOf(text: string): readonly ConfigError[] {
   const result = readConfig(text, 'akamu.toml');
   assert.is(result.ok, false, 'there are no mistakes');
   return result.ok ? [] : result.errors;
-}
-
-function configOf(text: string): Config {
-  const result = readConfig(text, 'akamu.toml');
-  if (!result.ok) throw new Error(renderErrors(result.errors));
-  return result.config;
 }
 
 /** `line:column message → fix`, for all errors of `text`. */
@@ -48,7 +42,7 @@ test("a profile's short form gets the whole form, which is valid", () => {
   for (const name of ['web', 'server']) {
     const [error] = errorsOf(`[profiles.${name}]\ndescription = "a"\n`);
     const [, ...form] = error!.fix.split('\n');
-    const { profiles } = configOf(form.join('\n'));
+    const { profiles } = parseConfig(form.join('\n'));
     assert.ok(profiles.providers.get('local')!.profiles.has(name), error!.fix);
   }
   assert.match(problems('[profiles.provider.a]\n')[0]!, 'did you mean "providers"?');
@@ -125,7 +119,7 @@ test('numbers must be integers within their bounds', () => {
   for (const value of ['0', '-1', '4294967296', '1.5', 'inf', 'nan']) {
     assert.is(errorsOf(`[gossip]\ninterval_secs = ${value}\n`).length, 1, value);
   }
-  assert.is(configOf('[gossip]\ninterval_secs = 0x10\n').gossip?.intervalSecs, 16);
+  assert.is(parseConfig('[gossip]\ninterval_secs = 0x10\n').gossip?.intervalSecs, 16);
 });
 
 test('an error in a list points at the invalid element', () => {
@@ -222,7 +216,7 @@ test('an empty file gives the defaults, in single-node mode', () => {
 test('the cluster page: [gossip] has its defaults', () => {
   const text =
     '[admin]\nlisten_addr = "0.0.0.0:8081"\n[gossip]\npeers = [\n"http://node2.acme.internal:8081",\n"http://node3.acme.internal:8081",\n]\n';
-  assert.equal(configOf(text).gossip, {
+  assert.equal(parseConfig(text).gossip, {
     peers: ['http://node2.acme.internal:8081', 'http://node3.acme.internal:8081'],
     discovery: false,
     intervalSecs: 15,
@@ -238,21 +232,24 @@ test('the cluster page: [gossip] has its defaults', () => {
     serveMetrics: false,
     existingCluster: false,
   });
-  assert.is(configOf('[gossip]\ntombstone_ttl_secs = 9000\n').gossip?.clockSkewToleranceSecs, 9000);
+  assert.is(
+    parseConfig('[gossip]\ntombstone_ttl_secs = 9000\n').gossip?.clockSkewToleranceSecs,
+    9000,
+  );
 });
 
 test('a derived default follows its source unless it is set explicitly', () => {
-  const [ca] = configOf('[ca]\nkey_file = "/k/key.pem"\ncert_file = "/c/cert.pem"\n').ca;
+  const [ca] = parseConfig('[ca]\nkey_file = "/k/key.pem"\ncert_file = "/c/cert.pem"\n').ca;
   assert.equal([ca?.rootKeyFile, ca?.rootCertFile], ['/k/root-key.pem', '/c/root.pem']);
-  assert.is(configOf('[ca]\nroot_cert_file = "r"\n').ca[0]?.rootCertFile, 'r');
-  assert.is(configOf('').database.maxConnections, 1);
-  assert.is(configOf('[database]\nurl = "postgres://h/d"\n').database.maxConnections, 10);
-  const delayOf = (text: string) => configOf(text).server.shutdownDelaySecs;
+  assert.is(parseConfig('[ca]\nroot_cert_file = "r"\n').ca[0]?.rootCertFile, 'r');
+  assert.is(parseConfig('').database.maxConnections, 1);
+  assert.is(parseConfig('[database]\nurl = "postgres://h/d"\n').database.maxConnections, 10);
+  const delayOf = (text: string) => parseConfig(text).server.shutdownDelaySecs;
   const delays = ['', '[gossip]', '[gossip]\n[server]\nshutdown_delay_secs = 0'].map(delayOf);
   assert.equal(delays, [0, 5, 0]);
   const text = '[server]\ncaa_identities = ["a.example"]\n';
-  assert.equal(configOf(text).ca[0]?.caaIdentities, ['a.example']);
-  assert.equal(configOf(`${text}[ca]\ncaa_identities = []\n`).ca[0]?.caaIdentities, []);
+  assert.equal(parseConfig(text).ca[0]?.caaIdentities, ['a.example']);
+  assert.equal(parseConfig(`${text}[ca]\ncaa_identities = []\n`).ca[0]?.caaIdentities, []);
 });
 
 test('every setting of a complete configuration has a value or is optional', () => {
@@ -263,15 +260,15 @@ test('every setting of a complete configuration has a value or is optional', () 
       if (!isSection(setting) || value instanceof Map) return [];
       return [value].flat().flatMap((each) => missing(setting.keys, each as object));
     });
-  assert.equal(missing(SCHEMA.keys, configOf('[gossip]\n')), []);
+  assert.equal(missing(SCHEMA.keys, parseConfig('[gossip]\n')), []);
 });
 
 test('keys of maps are kept as they are', () => {
-  const config = configOf(`[server.eab_keys]\n"kid.1" = "${KEY}"\n__proto__ = "${KEY}"\n`);
+  const config = parseConfig(`[server.eab_keys]\n"kid.1" = "${KEY}"\n__proto__ = "${KEY}"\n`);
   assert.equal([...config.server.eabKeys.keys()], ['kid.1', '__proto__']);
   const profile =
     '[profiles.providers.local]\ntype = "builtin"\n[profiles.providers.local.profiles.web]\n';
-  const { providers } = configOf(`${profile}description = "d"\n`).profiles;
+  const { providers } = parseConfig(`${profile}description = "d"\n`).profiles;
   assert.is(providers.get('local')?.profiles.get('web')?.validityDays, undefined);
   assert.equal(providers.get('local')?.profiles.get('web')?.eku, ['server_auth']);
 });

@@ -1,20 +1,14 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readConfig, SCHEMA } from '../testing/config.ts';
+import { SCHEMA } from '../testing/config.ts';
 import { effectiveConfig } from './effective.ts';
-import type { LoadedConfig } from './load.ts';
 import { reloadErrors } from './reload.ts';
 import { isSection, type SettingTable } from './setting/setting.ts';
-
-function loaded(text: string): LoadedConfig {
-  const result = readConfig(text, 'akamu.toml');
-  assert.ok(result.ok, JSON.stringify(result));
-  return { ...result, file: 'akamu.toml', text };
-}
+import { parseLoaded } from './testing/settings.ts';
 
 /** The errors when a server running with the first config reloads the second. */
 function messages(before: string, after: string): readonly string[] {
-  const errors = reloadErrors(loaded(before).config, loaded(after));
+  const errors = reloadErrors(parseLoaded(before).config, parseLoaded(after));
   return errors.map(({ line, message, fix }) => `${line} ${message} → ${fix}`);
 }
 
@@ -181,8 +175,8 @@ test('deleting a line that restricts fails, and the printed fix has the effect o
       const confirmed = start + /the change with (.*) in /.exec(errors[0]!)![1];
       assert.equal(messages(start + line, confirmed), [], line);
       assert.equal(
-        effectiveConfig(loaded(confirmed).config),
-        effectiveConfig(loaded(start).config),
+        effectiveConfig(parseLoaded(confirmed).config),
+        effectiveConfig(parseLoaded(start).config),
       );
       assert.equal(messages(confirmed, start), [], line);
     }

@@ -6,6 +6,7 @@ import type { Config } from '../config.ts';
 import { setAt, type Table } from '../edit.ts';
 import { renderErrors } from '../error.ts';
 import { exampleConfig } from '../example.ts';
+import type { LoadedConfig } from '../load.ts';
 import { fieldName } from '../setting/setting.ts';
 
 /** Values by the path of their setting, such as `ca.0.validity_days`. */
@@ -20,10 +21,15 @@ export function tomlOf(...settings: readonly Written[]): string {
   return stringify(table);
 }
 
-export function parseConfig(text: string): Config {
-  const read = readConfig(text, 'test');
+/** Reads a config file's text, which must be valid. */
+export function parseLoaded(text: string): LoadedConfig {
+  const read = readConfig(text, 'akamu.toml');
   if (!read.ok) throw new Error(`${renderErrors(read.errors)}\n${text}`);
-  return read.config;
+  return { ...read, file: 'akamu.toml', text };
+}
+
+export function parseConfig(text: string): Config {
+  return parseLoaded(text).config;
 }
 
 export function configWith(...settings: readonly Written[]): Config {

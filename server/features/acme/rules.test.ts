@@ -6,14 +6,12 @@ import type { Client } from '../../../core/testing/client.ts';
 import { combinations, subsets } from '../../../core/testing/combinations.ts';
 import { accepted } from '../../../core/testing/expect.ts';
 import { POLICY, Rig } from '../../../core/testing/rig.ts';
-import { configWith } from '../../config/testing/settings.ts';
+import { configWith, parseConfig } from '../../config/testing/settings.ts';
 import { readConfig } from '../../testing/config.ts';
 import { buildRules } from './rules.ts';
 
 function rules(text: string) {
-  const result = readConfig(text, 'f');
-  if (!result.ok) throw new Error(result.errors[0]!.message);
-  return buildRules(result.config);
+  return buildRules(parseConfig(text));
 }
 
 test('without settings there are no rules, and nothing is counted', () => {

@@ -1,12 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { parseConfig } from '../../config/testing/settings.ts';
 import { readConfig } from '../../testing/config.ts';
 import { caAddresses, certifiedUrl } from './addresses.ts';
 
 function addresses(text: string): ReturnType<typeof caAddresses> {
-  const read = readConfig(`base_url = "https://ca.test:8443"\n${text}`, 'test');
-  if (!read.ok) throw new Error(JSON.stringify(read.errors));
-  return caAddresses(read.config, read.config.ca[0]!);
+  const config = parseConfig(`base_url = "https://ca.test:8443"\n${text}`);
+  return caAddresses(config, config.ca[0]!);
 }
 
 const all = (base: string, crlUrl = `${base}/ca/default/crl`) => ({

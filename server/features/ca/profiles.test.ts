@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { textLog } from '../../../io/testing/logs.ts';
-import type { Config } from '../../config/config.ts';
+import { parseConfig } from '../../config/testing/settings.ts';
 import { readConfig } from '../../testing/config.ts';
 import type { CertificateAuthority } from './authority/ca.ts';
 import { buildProfiles, warnOfProfiles } from './profiles.ts';
@@ -13,12 +13,6 @@ const web = (lines: string): string => {
   return `${HEAD}[profiles.providers.local.profiles.web]\ndescription = "d"\n${lines}\n`;
 };
 
-function config(text: string): Config {
-  const result = readConfig(text, 'test.toml');
-  if (!result.ok) throw new Error(result.errors[0]!.message);
-  return result.config;
-}
-
 /** CAs whose certificates allow only these purposes, or all purposes if none are given. */
 const opened = (id: string, allowed?: string) => {
   const limits = { allowsPurpose: (one: string) => allowed === undefined || one === allowed };
@@ -27,7 +21,7 @@ const opened = (id: string, allowed?: string) => {
 
 test("an empty profile is for TLS servers, with its CA's default validity", () => {
   const text = `${web('')}[[ca]]\nvalidity_days = 30\n`;
-  const { terms } = buildProfiles(config(text), (id) => opened(`${id}.k2`)).get('web')!;
+  const { terms } = buildProfiles(parseConfig(text), (id) => opened(`${id}.k2`)).get('web')!;
   assert.equal(terms, {
     ca: 'default.k2',
     validityMs: 30 * 86_400_000,
@@ -50,7 +44,7 @@ allowed_key_types = ["ec:P-384"]
 common_name = false
 organization = "E"
 country = "DE"`);
-  const { terms } = buildProfiles(config(text), opened).get('web')!;
+  const { terms } = buildProfiles(parseConfig(text), opened).get('web')!;
   assert.equal(terms, {
     ca: 'default',
     validityMs: 7_200_000,
@@ -65,7 +59,7 @@ country = "DE"`);
 
 test('an EKU that is listed by both name and OID counts once', () => {
   const text = web('eku = ["time_stamping", "1.3.6.1.5.5.7.3.8"]');
-  const { terms } = buildProfiles(config(text), opened).get('web')!;
+  const { terms } = buildProfiles(parseConfig(text), opened).get('web')!;
   assert.equal(terms.purposes, ['1.3.6.1.5.5.7.3.8']);
 });
 
@@ -75,8 +69,8 @@ test('a profile that its CA cannot issue is not offered, and the log says why', 
   const log = textLog((line) => lines.push(line));
   const serverOnly = (id: string) => opened(id, '1.3.6.1.5.5.7.3.1');
   for (const issuing of [serverOnly, () => undefined]) {
-    assert.is(buildProfiles(config(text), issuing).size, 0);
-    warnOfProfiles(config(text), issuing, log);
+    assert.is(buildProfiles(parseConfig(text), issuing).size, 0);
+    warnOfProfiles(parseConfig(text), issuing, log);
   }
   assert.match(lines[0]!, /profile is unavailable .*web.*does not allow the eku 1\.3\.6\.1/);
   assert.match(lines[1]!, /its CA .*default.* was added after/);
@@ -103,14 +97,14 @@ test('the documented appliance profile allows RSA key exchange and mTLS', () => 
     'utf8',
   );
   const example = page.split('```toml')[1]!.split('```')[0]!;
-  const { terms } = buildProfiles(config(example), opened).get('appliance')!;
+  const { terms } = buildProfiles(parseConfig(example), opened).get('appliance')!;
   assert.equal(terms.keyUsages, ['digitalSignature', 'keyEncipherment']);
   assert.equal(terms.purposes, ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2']);
 });
 
 test('TLS server certificates of more than 825 days get a warning at their setting', () => {
   const warned = (text: string) => {
-    return lifetimeWarnings(config(text)).map(({ paths }) => paths[0]!.slice(-2).join('.'));
+    return lifetimeWarnings(parseConfig(text)).map(({ paths }) => paths[0]!.slice(-2).join('.'));
   };
   assert.equal(warned(web('validity_days = 825')), []);
   assert.equal(warned(web('validity_days = 826')), ['web.validity_days']);

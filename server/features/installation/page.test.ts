@@ -4,7 +4,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sharedValues } from '../../config/effective.ts';
 import { isSection, type SettingTable } from '../../config/setting/setting.ts';
-import { readConfig, SCHEMA } from '../../testing/config.ts';
+import { parseConfig } from '../../config/testing/settings.ts';
+import { SCHEMA } from '../../testing/config.ts';
 import { settingsPage } from './page.ts';
 
 const SECRET = 'A'.repeat(43);
@@ -22,9 +23,7 @@ validity_secs = 691200
 `;
 
 function render(config: string): string {
-  const read = readConfig(config, 'test');
-  assert.ok(read.ok, JSON.stringify(read));
-  return settingsPage({ shared: sharedValues(read.config) }).markup;
+  return settingsPage({ shared: sharedValues(parseConfig(config)) }).markup;
 }
 
 function textOf(markup: string): string {

@@ -13,6 +13,7 @@ import type { Reader } from '../../../io/store/reader.ts';
 import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
+import { parseConfig } from '../../config/testing/settings.ts';
 import type { Check } from '../../health/check.ts';
 import { HealthMonitor } from '../../health/monitor.ts';
 import type { OperatorSide, OperatorView } from '../../node/engine.ts';
@@ -20,7 +21,7 @@ import { Slots } from '../../node/slots.ts';
 import { openReader } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { checkContext, codesOf } from '../../testing/checks.ts';
-import { databaseConfig, readConfig } from '../../testing/config.ts';
+import { databaseConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
 import { MailServer } from '../acme/validate/testing/mail-server.ts';
 import { certificateCheck } from '../certificates/checks/certificates.ts';
@@ -63,9 +64,7 @@ async function portOf(server: Server): Promise<number> {
 }
 
 function configure(channels: string): Config {
-  const read = readConfig(`base_url = "https://ca.test"\n[notices]\n${channels}`, 'akamu.toml');
-  assert.ok(read.ok, JSON.stringify(read));
-  return read.config;
+  return parseConfig(`base_url = "https://ca.test"\n[notices]\n${channels}`);
 }
 
 let byHook: Config;

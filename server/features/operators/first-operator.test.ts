@@ -10,9 +10,8 @@ import { done } from '../../../core/runtime/result.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { unsyncedAfter } from '../../../io/testing/unsynced.ts';
-import type { Config } from '../../config/config.ts';
+import { parseConfig } from '../../config/testing/settings.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import { readConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
 import { root } from '../acme/validate/testing/device.ts';
 import { operatorIssuer } from '../own-tls/operator-certificate.ts';
@@ -24,12 +23,6 @@ test.before.each(() => {
   directory = tempDir();
 });
 
-function configOf(text: string): Config {
-  const read = readConfig(text, 'test');
-  if (!read.ok) throw new Error(JSON.stringify(read.errors));
-  return read.config;
-}
-
 /** Returns the welcome message printed when `member` starts with this configuration. */
 async function welcome(member: Member, text: string, isTerminal = true): Promise<string> {
   let printed = '';
@@ -39,7 +32,7 @@ async function welcome(member: Member, text: string, isTerminal = true): Promise
   const { engine, first, authority } = member;
   const { report } = member.audit;
   const issue = operatorIssuer(() => authority, engine.record);
-  const options = { config: configOf(text), engine, first, report, issue };
+  const options = { config: parseConfig(text), engine, first, report, issue };
   await welcomeFirstOperator({ ...options, print: isTerminal ? print : undefined });
   return printed;
 }
@@ -131,7 +124,7 @@ test('the certificate is kept, recorded and reported only if its operator is cre
       (name) => `bootstrap_operator_${name}_file = "${home}/${name}.pem"`,
     );
     await welcomeFirstOperator({
-      config: configOf(`[admin]\n${paths.join('\n')}`),
+      config: parseConfig(`[admin]\n${paths.join('\n')}`),
       engine: {
         operator: () => ({ command }) as unknown as OperatorSide,
         unreadyReason: undefined,
@@ -161,7 +154,7 @@ test('the operators are read only once the node is ready', async () => {
     },
   };
   const print = (text: string) => (printed += text);
-  const options = { config: configOf(''), engine, first: new FirstLogin(), print };
+  const options = { config: parseConfig(''), engine, first: new FirstLogin(), print };
   // Its timer does not keep the process alive.
   const alive = setInterval(() => {}, 1_000);
   await welcomeFirstOperator(options as unknown as FirstOperatorOptions).finally(() =>

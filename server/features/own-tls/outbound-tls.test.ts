@@ -19,8 +19,8 @@ import { ServerProcess } from '../../../tools/rig/server-process.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { Config } from '../../config/config.ts';
+import { parseConfig } from '../../config/testing/settings.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
-import { readConfig } from '../../testing/config.ts';
 import { MailServer } from '../acme/validate/testing/mail-server.ts';
 import { verifyCopy } from '../audit/testing/copy.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
@@ -44,9 +44,7 @@ function caSection(name: string): string {
 }
 
 function configOf(text: string): Config {
-  const read = readConfig(`base_url = "https://ca.test"\n${text}`, 'test');
-  assert.ok(read.ok);
-  return read.config;
+  return parseConfig(`base_url = "https://ca.test"\n${text}`);
 }
 
 function open(name: string): OpenedCa {

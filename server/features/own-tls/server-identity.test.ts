@@ -14,9 +14,9 @@ import type { CaKeyType } from '../../../io/pki/x509/keys.ts';
 import { SILENT_LOG, textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
+import { parseConfig } from '../../config/testing/settings.ts';
 import { HTTP_LIMITS } from '../../http/server.ts';
 import { ListenerTls, type TlsIdentity } from '../../http/tls.ts';
-import { readConfig } from '../../testing/config.ts';
 import type { CertificateAuthority } from '../ca/authority/ca.ts';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { AdminTls } from './admin-tls.ts';
@@ -43,9 +43,7 @@ function identity(days = 0, baseUrl = 'https://localhost'): TlsIdentity {
 }
 
 function configOf(tls: string): Config {
-  const read = readConfig(`base_url = "https://localhost"\n[tls]\n${tls}`, 'test');
-  assert.ok(read.ok);
-  return read.config;
+  return parseConfig(`base_url = "https://localhost"\n[tls]\n${tls}`);
 }
 
 const WITH_FILES = configOf(`cert_file = "${certFile}"\nkey_file = "${keyFile}"\n`);

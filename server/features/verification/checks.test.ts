@@ -2,16 +2,14 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { parseConfig } from '../../config/testing/settings.ts';
 import { codesOf } from '../../testing/checks.ts';
-import { readConfig } from '../../testing/config.ts';
 import { verificationChecks } from './checks.ts';
 
 const PUBLIC = 'base_url = "https://ca.example.com"';
 
 function codesWith(text: string): Promise<readonly string[]> {
-  const read = readConfig(text, 'akamu.toml');
-  assert.ok(read.ok);
-  return codesOf(verificationChecks(), { config: read.config });
+  return codesOf(verificationChecks(), { config: parseConfig(text) });
 }
 
 test('a CA without a CRL URL gets advice, unless it serves only this host', async () => {

@@ -5,9 +5,8 @@ import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { shellWord } from '../../../../io/printable.ts';
-import type { Config } from '../../../config/config.ts';
 import { TRIAL_PORTS } from '../../../config/starter.ts';
-import { readConfig } from '../../../testing/config.ts';
+import { parseConfig } from '../../../config/testing/settings.ts';
 import {
   caddyLines,
   certbotLines,
@@ -19,12 +18,6 @@ import {
 
 const HERE: Reader = { rootFile: '/a/root.pem', name: 'localhost', isRoot: false };
 
-function configOf(text: string): Config {
-  const read = readConfig(text, 'test');
-  assert.ok(read.ok);
-  return read.config;
-}
-
 /** The words that a shell splits `text` into. */
 function wordsOf(text: string): readonly string[] {
   const script = `for word in ${text}; do printf '%s\\0' "$word"; done`;
@@ -33,7 +26,7 @@ function wordsOf(text: string): readonly string[] {
 
 test('a trial on a high port needs no root, and has certbot write into one folder', () => {
   const reader = { ...HERE, folder: '/a/certbot' };
-  const lines = certbotLines(configOf('[server]\nhttp_validation_port = 5002\n'), reader);
+  const lines = certbotLines(parseConfig('[server]\nhttp_validation_port = 5002\n'), reader);
   assert.equal(lines, [
     'REQUESTS_CA_BUNDLE=/a/root.pem certbot certonly --standalone \\',
     '  --http-01-port 5002 -d localhost \\',
@@ -46,21 +39,21 @@ test('a trial on a high port needs no root, and has certbot write into one folde
 test('a given EAB key reaches certbot as text, and is never taken for an option', () => {
   const eabKey = { kid: `it's$(id)";x`, secret: '-secret' };
   for (const settings of ['', '[server]\nexternal_account_required = true\n']) {
-    const words = wordsOf(certbotLines(configOf(settings), { ...HERE, eabKey }).join('\n'));
+    const words = wordsOf(certbotLines(parseConfig(settings), { ...HERE, eabKey }).join('\n'));
     const options = words.slice(words.indexOf('--eab-kid'), words.indexOf('-n'));
     assert.equal(options, ['--eab-kid', eabKey.kid, '--eab-hmac-key=-secret']);
   }
 });
 
 test("certificates to be renewed go where the system's renewal timer looks", () => {
-  const config = configOf('[server]\nhttp_validation_port = 5002\n');
+  const config = parseConfig('[server]\nhttp_validation_port = 5002\n');
   const text = certbotLines(config, { name: 'localhost', isRoot: false }).join();
   assert.match(text, /^sudo certbot certonly --standalone --http-01-port 5002/);
   assert.not.match(text, '-dir');
 });
 
 test('on port 80 certbot runs as root, with sudo if the user is not root', () => {
-  const config = configOf('base_url = "https://ca.test"\n');
+  const config = parseConfig('base_url = "https://ca.test"\n');
   const first = (reader: Reader): string | undefined => certbotLines(config, reader)[0];
   const end = 'certbot certonly --standalone -d localhost \\';
   assert.is(
@@ -73,7 +66,7 @@ test('on port 80 certbot runs as root, with sudo if the user is not root', () =>
 });
 
 test("the cron job gets the command's arguments intact, whatever the URL contains", () => {
-  const config = configOf('base_url = "https://ca.test/%7E$HOME/a&b\'c"\n');
+  const config = parseConfig('base_url = "https://ca.test/%7E$HOME/a&b\'c"\n');
   const { order, renew } = lego4Lines(config, 'www.test');
   const fakes = 'command() { echo lego; }; sudo() { cat; };';
   const script = `${fakes} ${renew.join('\n')}`;
@@ -89,20 +82,20 @@ test("the cron job gets the command's arguments intact, whatever the URL contain
 
 test('Traefik is told how long certificates last, if it would guess wrong', () => {
   assert.match(
-    traefikLines(configOf('[ca]\nvalidity_days = 7\n')).join(),
+    traefikLines(parseConfig('[ca]\nvalidity_days = 7\n')).join(),
     'certificatesDuration: 168',
   );
-  assert.not.match(traefikLines(configOf('')).join(), 'certificatesDuration');
+  assert.not.match(traefikLines(parseConfig('')).join(), 'certificatesDuration');
 });
 
 test('only in a trial do Caddy and Traefik listen on ports that need no root', () => {
-  const trial = configOf(`[server]\n${TRIAL_PORTS}`);
+  const trial = parseConfig(`[server]\n${TRIAL_PORTS}`);
   assert.match(
     caddyLines(trial, 'a').join('\n'),
     /^{[^}]*http_port 5002\s+https_port 5001\n}\na {/,
   );
   assert.match(traefikLines(trial).join(), /":5002".*":5001"/);
-  const production = configOf(`base_url = "https://ca.test"\n[server]\n${TRIAL_PORTS}`);
+  const production = parseConfig(`base_url = "https://ca.test"\n[server]\n${TRIAL_PORTS}`);
   assert.is(caddyLines(production, 'a')[0], 'a {');
   assert.match(traefikLines(production).join(), '":443"');
 });

@@ -6,8 +6,9 @@ import * as assert from 'uvu/assert';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import type { Config } from '../../../config/config.ts';
+import { parseConfig } from '../../../config/testing/settings.ts';
 import type { Machine } from '../../../host/machine.ts';
-import { loadConfig, readConfig } from '../../../testing/config.ts';
+import { loadConfig } from '../../../testing/config.ts';
 import { greeting } from './greeting.ts';
 
 /** The greeting shows this path, and the usual temporary directory of macOS would fill a line. */
@@ -23,9 +24,7 @@ const MACHINE: Machine = {
 
 function greetingOf(settings: string, machine: Machine = MACHINE): string {
   const files = `[ca]\nroot_cert_file = "${root}"\n`;
-  const read = readConfig(`${settings}${files}`, 'test');
-  assert.ok(read.ok);
-  return greeting(read.config, machine);
+  return greeting(parseConfig(`${settings}${files}`), machine);
 }
 
 /** The configuration when starting in an empty folder. */

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Caller } from '../../../api/route.ts';
-import { readConfig } from '../../../testing/config.ts';
+import { parseConfig } from '../../../config/testing/settings.ts';
 import { refuseEabPolicy } from './eab-access.ts';
 
 const RA: Caller = { name: 'jane', role: 'ca_ra' };
@@ -17,9 +17,7 @@ appliance = { description = "x", allowed_bindings = ["lab"], allowed_accounts = 
 const TEAM = '[policy.bindings.team]\nallowed_names = ["a.test"]\nprofile = "year"\n';
 
 function config(policy: string) {
-  const read = readConfig(PROFILES + policy, 'test');
-  assert.ok(read.ok, JSON.stringify(read));
-  return read.config;
+  return parseConfig(PROFILES + policy);
 }
 
 const OPEN = config('');

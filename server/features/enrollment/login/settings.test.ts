@@ -4,8 +4,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { effectiveConfig } from '../../../config/effective.ts';
 import { fingerprints } from '../../../config/fingerprints.ts';
-import type { LoadedConfig } from '../../../config/load.ts';
 import { reloadErrors } from '../../../config/reload.ts';
+import { parseLoaded } from '../../../config/testing/settings.ts';
 import { collectWarnings } from '../../../config/warnings.ts';
 import { readConfig } from '../../../testing/config.ts';
 import { peopleSettings } from '../testing/person.ts';
@@ -24,12 +24,6 @@ function withoutSecret(text: string): string {
 function errors(text: string): string {
   const result = readConfig(text, 'akamu.toml');
   return result.ok ? '' : result.errors.map(({ message, fix }) => `${message}: ${fix}`).join('\n');
-}
-
-function loaded(text: string): LoadedConfig {
-  const result = readConfig(text, 'akamu.toml');
-  assert.ok(result.ok, errors(text));
-  return { ...result, file: 'akamu.toml', text };
 }
 
 test('what is dangerous for people is refused, but stays valid for workloads', () => {
@@ -65,16 +59,16 @@ test("the usual providers' settings are valid, without EST", () => {
     at(`${ENTRA}/common-goods.onmicrosoft.com/v2.0`),
     `${at('https://login.test/common')}scopes = ["email", "groups"]`,
   ]) {
-    assert.not.match(JSON.stringify(collectWarnings(loaded(text))), 'tokens');
+    assert.not.match(JSON.stringify(collectWarnings(parseLoaded(text))), 'tokens');
   }
 });
 
 test('client_secret is shared and never shown, and a reload cannot delete it alone', () => {
-  const { config } = loaded(GOOD);
-  const workloads = loaded(withoutSecret(GOOD));
+  const { config } = parseLoaded(GOOD);
+  const workloads = parseLoaded(withoutSecret(GOOD));
   assert.match(reloadErrors(config, workloads)[0]!.message, 'would let bearer tokens enroll');
-  assert.equal(reloadErrors(config, loaded(GOOD.split('[tokens.')[0]!)), []);
-  assert.equal(reloadErrors(config, loaded(GOOD.replace('hidden-secret', 'next'))), []);
+  assert.equal(reloadErrors(config, parseLoaded(GOOD.split('[tokens.')[0]!)), []);
+  assert.equal(reloadErrors(config, parseLoaded(GOOD.replace('hidden-secret', 'next'))), []);
   const [ours, theirs] = [config, workloads.config].map((each) =>
     fingerprints(each, new Uint8Array(32)),
   );

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { SILENT_LOG } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import type { Config } from '../../../config/config.ts';
-import { readConfig } from '../../../testing/config.ts';
+import { parseConfig } from '../../../config/testing/settings.ts';
 import { openCa } from '../../ca/authority/testing/open-ca.ts';
 import { OutboundTls, type TlsFor } from '../outbound-tls.ts';
 import { issueToServer } from '../own-certificate.ts';
@@ -34,9 +34,7 @@ const FILES = `cert_file = "${CLIENT_CERT_FILE}"\nkey_file = "${CLIENT_KEY_FILE}
 
 export function configOf(text: string): Config {
   const ca = `[[ca]]\nkey_file = "${CA_DIRECTORY}/key.pem"\ncert_file = "${CA_DIRECTORY}/cert.pem"`;
-  const read = readConfig(`base_url = "https://ca.test"\n${text}\n${ca}`, 'test');
-  assert.ok(read.ok, JSON.stringify(read));
-  return read.config;
+  return parseConfig(`base_url = "https://ca.test"\n${text}\n${ca}`);
 }
 
 const OWN_CA = openCa(configOf('').ca[0] as Parameters<typeof openCa>[0], {
