@@ -3,8 +3,7 @@
 
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
-import { StoreError } from '../store.ts';
-import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
+import { batchOf, failureOf, sampleRecord } from '../testing/samples.contract.ts';
 import { type Dialect, SCHEMA_CASES } from '../testing/schema.contract.ts';
 import {
   MARIADB,
@@ -17,12 +16,6 @@ import { openMariadb } from './mariadb.ts';
 import { lockName } from './mariadb-open.ts';
 import { openPostgres } from './postgres.ts';
 import { MIGRATIONS } from './schema.ts';
-
-async function failureOf(promise: Promise<unknown>): Promise<StoreError> {
-  const error = await promise.catch((reason: unknown) => reason);
-  assert.instance(error, StoreError);
-  return error as StoreError;
-}
 
 const DIALECTS: { readonly [Kind in TestServer['kind']]: Dialect } = {
   postgres: {

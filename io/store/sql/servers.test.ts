@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
 import type { DatabaseServer } from '../database-url.ts';
 import { type Store, StoreError } from '../store.ts';
-import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
+import { batchOf, failureOf, sampleRecord } from '../testing/samples.contract.ts';
 import { MARIADB, POSTGRES, suiteOn, type TestDatabase } from '../testing/test-database.ts';
 import { openMariadb } from './mariadb.ts';
 import { explainMariadb } from './mariadb-open.ts';
@@ -16,15 +16,6 @@ import { connectPostgres, explainPostgres } from './postgres-open.ts';
 import type { ServerOptions } from './session.ts';
 
 const PASSWORD = 'p@ss/w rd%';
-
-async function failureOf(promise: Promise<unknown>): Promise<StoreError> {
-  const error = await promise.then(
-    () => undefined,
-    (reason: unknown) => reason,
-  );
-  assert.instance(error, StoreError, 'the request must fail with a StoreError');
-  return error as StoreError;
-}
 
 function openAt(server: DatabaseServer, options: ServerOptions = {}): Promise<Store> {
   return server.kind === 'postgres'

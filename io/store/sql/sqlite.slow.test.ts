@@ -16,8 +16,8 @@ import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
 import { MAX_PAGE_RECORDS } from '../row.ts';
-import { type Batch, MAX_WAITING, type Store, StoreError } from '../store.ts';
-import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
+import { type Batch, MAX_WAITING, type Store, type StoreError } from '../store.ts';
+import { batchOf, failureOf, sampleRecord } from '../testing/samples.contract.ts';
 import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import { storeContract } from '../testing/store.contract.ts';
 import { openSqlite, type SqliteOptions } from './sqlite.ts';
@@ -50,15 +50,6 @@ async function withStore(
   } finally {
     await store.close();
   }
-}
-
-async function failureOf(promise: Promise<unknown>): Promise<StoreError> {
-  const error = await promise.then(
-    () => undefined,
-    (reason: unknown) => reason,
-  );
-  assert.instance(error, StoreError);
-  return error as StoreError;
 }
 
 /** For behavior that depends on a driver's errors, locks or defaults. */

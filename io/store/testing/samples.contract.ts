@@ -64,6 +64,15 @@ export async function rejects(promise: Promise<unknown>, kind: string): Promise<
   assert.is(outcome, kind);
 }
 
+export async function failureOf(promise: Promise<unknown>): Promise<StoreError> {
+  const error = await promise.then(
+    () => undefined,
+    (reason: unknown) => reason,
+  );
+  assert.instance(error, StoreError, 'the request must fail with a StoreError');
+  return error as StoreError;
+}
+
 export async function idsIn(
   store: Store,
   kind: string,
