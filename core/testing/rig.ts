@@ -288,6 +288,11 @@ export class Rig {
     }
   }
 
+  /** The requests sent to the signer, oldest first. */
+  get issueRequests(): readonly IssueRequest[] {
+    return this.effects.flatMap((effect) => (effect.kind === 'issue' ? [effect.request] : []));
+  }
+
   /** The number of held loads. */
   get held(): number {
     return this.#heldLoads.length;

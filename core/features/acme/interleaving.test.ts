@@ -26,11 +26,7 @@ function beginSigning(client: Client): IssueRequest {
   const csr = encodeCsr({ names: order['identifiers'], spkiHash: 'k' });
   client.begin(path(order['finalize']), { csr });
   rig.issuer = plainIssue;
-  return issueRequests(rig)[0]!;
-}
-
-function issueRequests({ effects }: Rig): readonly IssueRequest[] {
-  return effects.flatMap((effect) => (effect.kind === 'issue' ? [effect.request] : []));
+  return rig.issueRequests[0]!;
 }
 
 function finishSigning(rig: Rig, request: IssueRequest): void {
@@ -104,7 +100,7 @@ test('an order that is signed while its retry is being loaded is not signed agai
     start: onRunning(rig, () => rig.advance(1000)),
     write: () => finishSigning(rig, request),
   });
-  assert.is(issueRequests(rig).length, 1, 'a finished order must not reach the signer');
+  assert.is(rig.issueRequests.length, 1, 'a finished order must not reach the signer');
 });
 
 test('a held order is not signed if its account is deactivated while it is being resumed', () => {
@@ -121,7 +117,7 @@ test('a held order is not signed if its account is deactivated while it is being
     write: () => accepted(client.post(path(client.kid), { status: 'deactivated' })),
   });
   assert.is(rig.record('order', request.order).fields['status'], 'invalid', 'the order must fail');
-  assert.is(issueRequests(rig).length, 1, 'the order must not reach the signer again');
+  assert.is(rig.issueRequests.length, 1, 'the order must not reach the signer again');
 });
 
 test.run();

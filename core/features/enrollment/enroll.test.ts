@@ -12,6 +12,7 @@ import { POLICY, Rig } from '../../testing/rig.ts';
 import type { OrderRules } from '../acme/contract/rules.ts';
 import { ACME_LIMITS } from '../acme/limits.ts';
 import { boundClient, KID } from '../acme/testing/eab-key.ts';
+import { orderRules } from '../acme/testing/rules.ts';
 import {
   auditText,
   command,
@@ -32,8 +33,7 @@ const SINGLE = { isShared: false };
 let requests = 5000;
 
 function rigWith(rules: Partial<OrderRules>): Rig {
-  const none = { excluded: {}, bindings: new Map(), accounts: new Map() };
-  return grant(new Rig({ policy: { rules: { ...none, ...rules } } }));
+  return grant(new Rig({ policy: { rules: orderRules(rules) } }));
 }
 
 test('the account, the use of its key, the certificate and the audit lines are one commit', () => {

@@ -9,6 +9,7 @@ import type { OrderRules } from '../acme/contract/rules.ts';
 import { defaultTerms } from '../acme/orders/profile.ts';
 import { enrollmentOf, workloadOf } from '../acme/records/enrolled.ts';
 import { ACCOUNT } from '../acme/records/kinds.ts';
+import { orderRules } from '../acme/testing/rules.ts';
 import type { Profile } from '../ca/profile.ts';
 import type { Credential, TokenRule } from './contract.ts';
 import { readTemplate } from './name-template.ts';
@@ -49,8 +50,7 @@ function withSection(
 }
 
 function rigWith(rules: Partial<OrderRules> = {}): Rig {
-  const none = { excluded: {}, bindings: new Map(), accounts: new Map() };
-  return withSection(new Rig({ policy: { rules: { ...none, ...rules } } }));
+  return withSection(new Rig({ policy: { rules: orderRules(rules) } }));
 }
 
 function claimsOf(rig: Rig, change: JsonObject): JsonObject {

@@ -9,6 +9,7 @@ import type { OrderRules } from '../acme/contract/rules.ts';
 import { defaultTerms } from '../acme/orders/profile.ts';
 import type { Policy } from '../acme/policy.ts';
 import { workloadOf } from '../acme/records/enrolled.ts';
+import { orderRules } from '../acme/testing/rules.ts';
 import type { Profile } from '../ca/profile.ts';
 import type { Credential, TokenRule } from './contract.ts';
 import { readTemplate } from './name-template.ts';
@@ -48,8 +49,7 @@ function policyWith(change: Partial<TokenRule> = {}, ...templates: string[]): Pa
 }
 
 function rigWith(rules: Partial<OrderRules> = {}): Rig {
-  const none = { excluded: {}, bindings: new Map(), accounts: new Map() };
-  return new Rig({ policy: { ...policyWith(), rules: { ...none, ...rules } } });
+  return new Rig({ policy: { ...policyWith(), rules: orderRules(rules) } });
 }
 
 /** Times count from now, and undefined removes a claim. */

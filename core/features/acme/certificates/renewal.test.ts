@@ -6,6 +6,7 @@ import { Client, serialIn } from '../../../testing/client.ts';
 import { refused } from '../../../testing/expect.ts';
 import { POLICY, Rig } from '../../../testing/rig.ts';
 import { ACME_LIMITS } from '../limits.ts';
+import { orderRules } from '../testing/rules.ts';
 
 /** The renewal ID (RFC 9773 §4.1) of the certificate at this URL. */
 function renewalId(url: string): string {
@@ -141,7 +142,7 @@ test('RFC 9773 §5: an abandoned order does not block the next, but a finalized 
 /** An account that has reached all of its rate limits with its first certificate. */
 function limited() {
   const limits = { ordersPerHour: 1, nameOrdersPerHour: 1 };
-  const rules = { excluded: {}, bindings: new Map(), accounts: new Map(), ...limits };
+  const rules = orderRules(limits);
   const { rig, client, id } = issued(new Rig({ policy: { rules } }));
   const renew = (...more: string[]) => client.order(['a.example.com', ...more], { replaces: id });
   return { rig, client, id, renew };

@@ -12,6 +12,7 @@ import type { Profile } from '../../ca/profile.ts';
 import type { Rules } from '../contract/rules.ts';
 import { hasAcmeNames, mailTerms } from '../orders/profile.ts';
 import type { Policy } from '../policy.ts';
+import { orderRules } from '../testing/rules.ts';
 import type { ManualCommand } from './manual.ts';
 
 const [CA] = POLICY.cas;
@@ -44,7 +45,7 @@ const PROFILES = new Map<string, Profile>([
 ]);
 
 function rigWith(rules?: Partial<Rules>, more: Partial<Policy> = {}): Rig {
-  const all = rules && { excluded: {}, bindings: new Map(), accounts: new Map(), ...rules };
+  const all = rules && orderRules(rules);
   return new Rig({ policy: { profiles: PROFILES, ...(all && { rules: all }), ...more } });
 }
 

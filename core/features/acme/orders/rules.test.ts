@@ -5,11 +5,12 @@ import { Cluster } from '../../../testing/cluster.ts';
 import { accepted, refused } from '../../../testing/expect.ts';
 import { Rig } from '../../../testing/rig.ts';
 import type { OrderRules } from '../contract/rules.ts';
+import { orderRules } from '../testing/rules.ts';
 
 const HOUR_MS = 3_600_000;
 
 function rules(rest: Partial<OrderRules>): { readonly policy: { readonly rules: OrderRules } } {
-  return { policy: { rules: { excluded: {}, bindings: new Map(), accounts: new Map(), ...rest } } };
+  return { policy: { rules: orderRules(rest) } };
 }
 
 test('an account without its own rules follows the global ones', () => {

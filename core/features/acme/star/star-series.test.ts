@@ -7,7 +7,6 @@ import { Client, derOf, type JsonBody, path, type Reply } from '../../../testing
 import { Cluster } from '../../../testing/cluster.ts';
 import { accepted, refused } from '../../../testing/expect.ts';
 import { POLICY, Rig } from '../../../testing/rig.ts';
-import type { IssueRequest } from '../../ca/issuance.ts';
 import type { Policy } from '../policy.ts';
 
 const OFFER: Partial<Policy> = {
@@ -26,10 +25,6 @@ const valid = (client: Client, more: JsonBody = {}): JsonBody => {
 
 const fetched = (client: Client, { 'star-certificate': url }: JsonBody): Reply => {
   return client.post(path(url), undefined);
-};
-
-const issuedBy = ({ effects }: Rig): readonly IssueRequest[] => {
-  return effects.flatMap((effect) => (effect.kind === 'issue' ? [effect.request] : []));
 };
 
 const serialIn = (pem: string): string => {
@@ -59,7 +54,7 @@ test('RFC 8739 §3.5: a recalled certificate is replaced by one for the same per
   client.rig.administer({ kind: 'revoke', serial: second, reason: 4 });
   const third = serialOf();
   assert.is(new Set([first, second, third]).size, 3);
-  const periods = issuedBy(client.rig).map(({ notBeforeMs, notAfterMs }) => {
+  const periods = client.rig.issueRequests.map(({ notBeforeMs, notAfterMs }) => {
     return `${notBeforeMs} ${notAfterMs}`;
   });
   assert.equal([periods.length, new Set(periods).size], [4, 1]);
@@ -100,7 +95,7 @@ test('a certificate whose issuer is revoked is replaced at once, with the next k
   accepted(fetched(client, created));
   accepted(fetched(client, created));
   assert.equal(
-    issuedBy(rig).map(({ ca }) => ca),
+    rig.issueRequests.map(({ ca }) => ca),
     [first.id, next.id],
   );
 });
@@ -122,7 +117,7 @@ test('only one node issues the replacement for a recalled certificate', () => {
     return text;
   });
   assert.equal([new Set(texts).size, texts.includes(before)], [1, false]);
-  const requests = NAMES.flatMap((name) => issuedBy(cluster.rig(name)));
+  const requests = NAMES.flatMap((name) => cluster.rig(name).issueRequests);
   assert.is(requests.length, 2);
 });
 
@@ -136,14 +131,14 @@ test('an untrusted certificate is not replaced until its replacement would be tr
   rig.submit({ kind: 'configure', policy: { ...POLICY, ...OFFER, issuers }, peers: undefined });
   const { issuer } = rig;
   rig.issuer = (request) => {
-    assert.ok(issuedBy(rig).length < 10, 'it issues in a loop');
+    assert.ok(rig.issueRequests.length < 10, 'it issues in a loop');
     return issuer(request);
   };
   accepted(fetched(client, created));
-  assert.is(issuedBy(rig).length, 1);
+  assert.is(rig.issueRequests.length, 1);
   rig.now = { ...rig.now, wallMs: untilMs };
   accepted(fetched(client, created));
-  assert.is(issuedBy(rig).length, 2);
+  assert.is(rig.issueRequests.length, 2);
 });
 
 test.run();

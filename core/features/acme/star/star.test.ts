@@ -6,7 +6,6 @@ import { Client, derOf, type JsonBody, path, type Reply } from '../../../testing
 import { Cluster } from '../../../testing/cluster.ts';
 import { accepted, refused } from '../../../testing/expect.ts';
 import { POLICY, Rig } from '../../../testing/rig.ts';
-import type { IssueRequest } from '../../ca/issuance.ts';
 import type { Profile } from '../../ca/profile.ts';
 import { MTC_PROFILE } from '../../issuance-log/contract.ts';
 import type { Policy } from '../policy.ts';
@@ -65,14 +64,13 @@ const cancel = (client: Client, { finalize }: JsonBody, payload: JsonBody | unde
   return client.post(path(finalize).replace('/finalize', ''), payload);
 };
 
-const issuedBy = ({ effects }: Rig): readonly IssueRequest[] => {
-  return effects.flatMap((effect) => (effect.kind === 'issue' ? [effect.request] : []));
-};
-
 /** The validity periods of all issued certificates, in days from a reference time. */
 const periods = (rig: Rig, sinceMs: number): readonly (readonly [number, number])[] => {
   const days = (ms: number): number => (ms - sinceMs) / DAY_MS;
-  return issuedBy(rig).map(({ notBeforeMs, notAfterMs }) => [days(notBeforeMs), days(notAfterMs!)]);
+  return rig.issueRequests.map(({ notBeforeMs, notAfterMs }) => [
+    days(notBeforeMs),
+    days(notAfterMs!),
+  ]);
 };
 
 test('RFC 8739 §3.2: STAR is offered only if the operator enables it', () => {
@@ -207,7 +205,7 @@ test('RFC 8739 §3.1.2: the owner can cancel an order, once and permanently', ()
   client.rig.advance(5 * DAY_MS);
   refused(fetched(client, created), 'autoRenewalCanceled', /was canceled/);
   refused(client.get(path(created['star-certificate'])), 'autoRenewalCanceled', /canceled/, 403);
-  assert.is(issuedBy(client.rig).length, 1);
+  assert.is(client.rig.issueRequests.length, 1);
   const plain = client.order(['b.example']).body;
   refused(cancel(client, plain, canceled), 'malformed', /payload must be empty/);
 });
@@ -249,10 +247,10 @@ test('a failed renewal is retried, and the last certificate is served in the mea
   client.rig.advance(3 * DAY_MS);
   const before = accepted(fetched(client, created)).text;
   accepted(fetched(client, created));
-  assert.is(issuedBy(client.rig).length, 2);
+  assert.is(client.rig.issueRequests.length, 2);
   client.rig.advance(60_000);
   accepted(fetched(client, created));
-  assert.is(issuedBy(client.rig).length, 3);
+  assert.is(client.rig.issueRequests.length, 3);
   client.rig.advance(DAY_MS);
   const reply = refused(fetched(client, created), 'caa', /could not be renewed: forbidden/);
   assert.ok(Number(reply.header('retry-after')) > 0);
@@ -283,7 +281,7 @@ test('renewal stops if policy forbids it or the CA is gone, and the last certifi
     /does not allow this account to order "a.example"/,
     403,
   );
-  assert.is(issuedBy(client.rig).length, 1);
+  assert.is(client.rig.issueRequests.length, 1);
 });
 
 test('a recall that revokes a replaced certificate keeps the order, except on key compromise', () => {
@@ -324,7 +322,7 @@ test('all certificates follow the profile as it was when the order was created',
   client.rig.advance(3 * DAY_MS);
   accepted(fetched(client, created));
   assert.equal(
-    issuedBy(client.rig).map(({ terms }) => terms),
+    client.rig.issueRequests.map(({ terms }) => terms),
     [PROFILE.terms, PROFILE.terms],
   );
 });
@@ -357,7 +355,8 @@ test('one node renews, and if it stops midway another issues the same certificat
   const created = valid(client, { 'allow-certificate-get': true });
   const url = path(created['star-certificate']);
   cluster.run(3);
-  const counts = (): readonly number[] => NAMES.map((name) => issuedBy(cluster.rig(name)).length);
+  const counts = (): readonly number[] =>
+    NAMES.map((name) => cluster.rig(name).issueRequests.length);
   const pass = (days: number): void => {
     for (const rig of cluster.rigs.values()) {
       rig.now = { ...rig.now, wallMs: rig.now.wallMs + days * DAY_MS };
@@ -380,12 +379,12 @@ test('one node renews, and if it stops midway another issues the same certificat
   cluster.rig('b').issuer = () => undefined;
   cluster.rig('b').request({ method: 'GET', target: url, contentType: '', body: '' });
   cluster.run(3);
-  const [wanted] = issuedBy(cluster.rig('b')).slice(-1);
+  const [wanted] = cluster.rig('b').issueRequests.slice(-1);
   cluster.stop('b');
   cluster.run(200);
   client.rig = cluster.rig('c');
   accepted(client.get(url));
-  const taken = ['a', 'c'].flatMap((name) => issuedBy(cluster.rig(name)).slice(-1));
+  const taken = ['a', 'c'].flatMap((name) => cluster.rig(name).issueRequests.slice(-1));
   assert.is(taken.filter(({ order: id }) => id === wanted!.order).length, 1);
   assert.equal(
     taken.find(({ order: id }) => id === wanted!.order),
@@ -404,7 +403,7 @@ test('partitioned nodes issue identical certificates, and end up with one of eac
   cluster.run(3);
   client.rig = cluster.rig('b');
   const created = accepted(client.finalize(ready)).body;
-  assert.equal(issuedBy(cluster.rig('a')), issuedBy(cluster.rig('b')));
+  assert.equal(cluster.rig('a').issueRequests, cluster.rig('b').issueRequests);
   const url = path(created['star-certificate']);
   for (const rig of cluster.rigs.values()) {
     rig.now = { ...rig.now, wallMs: rig.now.wallMs + 3 * DAY_MS };
@@ -416,7 +415,7 @@ test('partitioned nodes issue identical certificates, and end up with one of eac
     });
   };
   const before = texts();
-  assert.equal(issuedBy(cluster.rig('a')).at(-1), issuedBy(cluster.rig('b')).at(-1));
+  assert.equal(cluster.rig('a').issueRequests.at(-1), cluster.rig('b').issueRequests.at(-1));
   cluster.heal();
   cluster.run(5);
   assert.equal(texts(), before);
