@@ -252,7 +252,7 @@ function configWarnings(
   if (!isNew)
     return (saved.config?.text ?? text) === text
       ? []
-      : [`kept ${file}, which differs from the config file in the backup`];
+      : [`${file} stays as it is, although it differs from the config file in the backup`];
   return [
     ...clientAddresses(config).values(),
     config.admin.listenAddr,

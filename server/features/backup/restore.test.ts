@@ -149,7 +149,7 @@ else {
     enter(join(root, 'service'), { 'akamu.toml': '' });
     mkdirSync('data');
     chownSync('data', 4242, 4343);
-    assert.match((await runCommand(RESTORE)).err, 'kept akamu.toml, which differs');
+    assert.match((await runCommand(RESTORE)).err, 'akamu.toml stays as it is, although');
     assert.is((await runCommand(['restore', '../backup', '--force'])).code, 0);
     put({
       'akamu.toml': `[admin]\nlisten_addr = "unix:${root}/none.sock"\n[[ca]]\nkey_file = "data/new/key.pem"\ncert_file = "data/new/cert.pem"\n`,
