@@ -7,8 +7,7 @@ import { featureGate } from './gossip/versions/gates.ts';
 import type { Feature } from './gossip/versions/protocol.ts';
 import { type Drift, settingsDrift } from './gossip/versions/settings-drift.ts';
 import { LIMITS } from './lib/limits.ts';
-import type { Akamu, NodeOptions } from './modules.ts';
-import { type Command, REGISTRY } from './modules.ts';
+import { type Akamu, type Command, type NodeOptions, REGISTRY } from './modules.ts';
 import { Node as Runtime } from './runtime/node.ts';
 
 /** The sizes of a node, for metrics. */

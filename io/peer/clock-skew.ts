@@ -8,8 +8,7 @@ import {
   type LocalState,
   PeerHealth,
 } from '../../core/gossip/clocks/peer-health.ts';
-import type { Now } from '../../core/lib/time.ts';
-import { formatOffset } from '../../core/lib/time.ts';
+import { formatOffset, type Now } from '../../core/lib/time.ts';
 import { hostNow } from '../host.ts';
 import type { Metrics } from '../metrics.ts';
 import type { PeerLog } from './peer-log.ts';

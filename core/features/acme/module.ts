@@ -4,8 +4,7 @@
 import { keyOf, type StoredRecord } from '../../crdt/record.ts';
 import { forPage } from '../../runtime/jobs.ts';
 import { isLeaving } from '../../runtime/leases.ts';
-import type { Commit, Page } from '../../runtime/module.ts';
-import { defineModule } from '../../runtime/module.ts';
+import { type Commit, defineModule, type Page } from '../../runtime/module.ts';
 import { noteSigned } from '../issuance-log/module.ts';
 import { createEabKey, deactivateAccount, revokeEabKey } from './accounts/commands.ts';
 import { disableIfRemoved, publishKeys } from './accounts/external-account.ts';

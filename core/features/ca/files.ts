@@ -6,8 +6,7 @@
 
 import { registerMember } from '../../crdt/fields.ts';
 import { journaledAs } from '../../crdt/journal-rule.ts';
-import type { Value } from '../../crdt/kind.ts';
-import { field, kind } from '../../crdt/kind.ts';
+import { field, kind, type Value } from '../../crdt/kind.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { StoredRecord } from '../../crdt/record.ts';
 import { object, optional, text, time } from '../../crdt/shape.ts';

@@ -6,8 +6,7 @@
 import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
 import type { Answered } from '../../runtime/host/host.ts';
 import type { CommandOf } from '../../runtime/module.ts';
-import type { Result } from '../../runtime/result.ts';
-import { refusal } from '../../runtime/result.ts';
+import { type Result, refusal } from '../../runtime/result.ts';
 import type { cluster } from './module.ts';
 
 /** If `store` or `use` fails, the shell must stop the node and call `abort` instead of `done`. */

@@ -1,8 +1,7 @@
 // The issuance log module: its jobs, its lease, and the messages of its consensus protocol.
 // Invariant: a member's question is always answered, or its host would wait.
 
-import type { Commit, Page } from '../../runtime/module.ts';
-import { defineModule } from '../../runtime/module.ts';
+import { type Commit, defineModule, type Page } from '../../runtime/module.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { isImported } from '../ca/imported.ts';
 import type { Context, LogApp, WithLog } from './app.ts';

@@ -3,16 +3,14 @@
 // Invariant: reading the status changes nothing.
 
 import type { Wait } from '../../runtime/module.ts';
-import type { Result } from '../../runtime/result.ts';
-import { done, refusal } from '../../runtime/result.ts';
+import { done, type Result, refusal } from '../../runtime/result.ts';
 import type { Context, Transaction } from './app.ts';
 import { type FaultTolerance, faultTolerance } from './fault-tolerance.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';
 import { growthKey } from './paxos-step.ts';
-import type { LogReplica } from './replica.ts';
-import { logOf } from './replica.ts';
+import { type LogReplica, logOf } from './replica.ts';
 import { indexKey } from './rows.ts';
 import { isUnrecoverable } from './vote-file.ts';
 import { requiredVoters } from './voters.ts';

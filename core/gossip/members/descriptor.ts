@@ -7,8 +7,7 @@ import type { Reapplied } from '../../crdt/journal-rule.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { fromBase64Url, toUtf8 } from '../../lib/bytes.ts';
-import type { Json } from '../../lib/json.ts';
-import { isJsonObject } from '../../lib/json.ts';
+import { isJsonObject, type Json } from '../../lib/json.ts';
 import { LIMITS } from '../../lib/limits.ts';
 
 /** A node as its peers pin it. Plain data, stored in its `node` record. */

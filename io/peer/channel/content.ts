@@ -11,8 +11,7 @@
 import { hash } from 'node:crypto';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { refuse } from '../../../core/channel/refusal.ts';
-import type { Json } from '../../../core/lib/json.ts';
-import { isJsonObject, type JsonObject } from '../../../core/lib/json.ts';
+import { isJsonObject, type Json, type JsonObject } from '../../../core/lib/json.ts';
 
 export type JsonText = string;
 

@@ -5,8 +5,7 @@
 import { assert } from '../../../lib/assert.ts';
 import { fromBase64 } from '../../../lib/bytes.ts';
 import { scanPem } from '../../../lib/pem.ts';
-import type { CaPolicy } from '../../ca/policy.ts';
-import { caById, defaultCa, issuingCa } from '../../ca/policy.ts';
+import { type CaPolicy, caById, defaultCa, issuingCa } from '../../ca/policy.ts';
 import type { Policy } from '../policy.ts';
 import type { Call } from '../request.ts';
 import { answer, type Outcome } from '../web/answer.ts';

@@ -15,10 +15,8 @@ import {
 import { mappedIpv4 } from '../../../lib/names/ip-address.ts';
 import { chainConstraintError } from '../../../lib/names/name-constraints.ts';
 import { hostOf, NAME_TYPES } from '../../../lib/names/name-types.ts';
-import type { CertificateTerms } from '../../ca/issuance.ts';
-import { type IssueError, issueError } from '../../ca/issuance.ts';
-import type { CaPolicy } from '../../ca/policy.ts';
-import { caById } from '../../ca/policy.ts';
+import { type CertificateTerms, type IssueError, issueError } from '../../ca/issuance.ts';
+import { type CaPolicy, caById } from '../../ca/policy.ts';
 import { isGrantInForce } from '../accounts/grant.ts';
 import { refusalOfDevice } from '../authorizations/attestation.ts';
 import { refusalOfAddress } from '../authorizations/mail-reply.ts';

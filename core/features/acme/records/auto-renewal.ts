@@ -3,8 +3,7 @@
 
 import type { Draft } from '../../../crdt/record.ts';
 import { backdatingMs } from '../../../lib/time.ts';
-import type { OrderSpec } from './records.ts';
-import { orderSpec } from './records.ts';
+import { type OrderSpec, orderSpec } from './records.ts';
 
 export type AutoRenewal = NonNullable<OrderSpec['autoRenewal']>;
 
