@@ -20,7 +20,7 @@ import {
   unsuitableServer,
 } from './remedies.ts';
 import { RESTORE_REVOKED_TERMS } from './revoked-terms.ts';
-import { MIGRATIONS, type Migration, RELATION_NAMES, SCHEMA_MARK } from './schema.ts';
+import { RELATION_NAMES, SCHEMA_MARK } from './schema.ts';
 import {
   CONNECT_MS,
   DEFAULT_BUSY_MS,
@@ -118,11 +118,10 @@ export async function prepareMariadb(
 async function migrateMariadb(
   connection: Connection,
   server: DatabaseServer,
-  options: ServerOptions = {},
-  migrations: readonly Migration[] = MIGRATIONS,
+  options: ServerOptions,
 ): Promise<void> {
   const current = await versionOf(connection, server);
-  const pending = pendingMigrations(server, current, options, migrations);
+  const pending = pendingMigrations(server, current, options);
   if (pending.length === 0) return;
   await connection.query(`SET max_statement_time = ${MIGRATION_MS / 1000}`);
   await connection.query(`CREATE TABLE IF NOT EXISTS migrations (

@@ -16,7 +16,7 @@ import {
   unsuitableServer,
 } from './remedies.ts';
 import { RESTORE_REVOKED_TERMS } from './revoked-terms.ts';
-import { MIGRATIONS, type Migration, RELATION_NAMES, SCHEMA_MARK } from './schema.ts';
+import { RELATION_NAMES, SCHEMA_MARK } from './schema.ts';
 import {
   CONNECT_MS,
   DEFAULT_BUSY_MS,
@@ -114,11 +114,10 @@ export async function preparePostgres(
 async function migratePostgres(
   client: pg.Client,
   server: DatabaseServer,
-  options: ServerOptions = {},
-  migrations: readonly Migration[] = MIGRATIONS,
+  options: ServerOptions,
 ): Promise<void> {
   const current = await versionOf(client, server);
-  const pending = pendingMigrations(server, current, options, migrations);
+  const pending = pendingMigrations(server, current, options);
   if (pending.length === 0) return;
   await client.query(`BEGIN; SET LOCAL statement_timeout = ${MIGRATION_MS}`);
   try {

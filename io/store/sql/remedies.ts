@@ -11,7 +11,7 @@ import { systemRoots } from '../../pki/system-roots.ts';
 import { readTlsTrust } from '../../pki/trust-anchors.ts';
 import { type DatabaseServer, isSocket, labelOf, SYSTEM_ROOTS } from '../database-url.ts';
 import { StoreError } from '../store.ts';
-import type { Migration } from './schema.ts';
+import { MIGRATIONS, type Migration } from './schema.ts';
 import { ConnectionLost, type ServerOptions, ServerUnavailable } from './session.ts';
 
 const UNKNOWN_CA =
@@ -79,9 +79,8 @@ export function pendingMigrations(
   server: DatabaseServer,
   current: number,
   { mustExist }: ServerOptions,
-  migrations: readonly Migration[],
 ): readonly Migration[] {
-  const newest = migrations.at(-1)?.version ?? 0;
+  const newest = MIGRATIONS.at(-1)?.version ?? 0;
   if (current > newest) {
     const remedy = 'run the newer version, or restore a backup from before the upgrade';
     const versions = `schema version ${current}, but this Akamu supports up to ${newest}`;
@@ -90,7 +89,7 @@ export function pendingMigrations(
   if (current === 0 && mustExist) {
     throw new StoreError('failed', `${labelOf(server)} is unexpectedly empty`);
   }
-  return migrations.filter(({ version }) => version > current);
+  return MIGRATIONS.filter(({ version }) => version > current);
 }
 
 export function foreignTables(server: DatabaseServer, names: readonly string[]): StoreError {

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { errorObject, PROBLEMS, Problem, problem, problemDocument } from './problem.ts';
+import { PROBLEMS, Problem, problem, problemDocument } from './problem.ts';
 
 const URN = 'urn:ietf:params:acme:error:';
 
@@ -38,11 +38,13 @@ test('RFC 8555 §6.2: badSignatureAlgorithm lists the algorithms', () => {
 
 test('RFC 8555 §6.7.1: subproblems have their type, detail and identifier', () => {
   const identifier = { type: 'dns', value: 'a.example' } as const;
-  const { subproblems } = errorObject('compound', 'two', [
-    { type: 'caa', detail: 'forbidden', identifier },
-    { type: 'dns', detail: 'no such name' },
-  ]);
-  assert.equal(subproblems, [
+  const error = problem('compound', 'two', {
+    subproblems: [
+      { type: 'caa', detail: 'forbidden', identifier },
+      { type: 'dns', detail: 'no such name' },
+    ],
+  });
+  assert.equal(problemDocument(error).subproblems, [
     { type: `${URN}caa`, detail: 'forbidden', identifier },
     { type: `${URN}dns`, detail: 'no such name' },
   ]);

@@ -130,12 +130,8 @@ export function parseProblemType({ status, body }: Relayed): ProblemType | undef
  * The `error` member of an order or challenge: a problem document that is stored in records. The
  * detail may quote outside text that was cut in the middle of a character.
  */
-export function errorObject(
-  type: ProblemType,
-  detail: string,
-  subproblems: readonly Subproblem[] = [],
-): ProblemDocument {
-  return problemDocument(new Problem(type, toStorable(detail), { subproblems }));
+export function errorObject(type: ProblemType, detail: string): ProblemDocument {
+  return problemDocument(new Problem(type, toStorable(detail)));
 }
 
 function subproblemDocument(sub: Subproblem): { readonly [member: string]: Json } {
