@@ -6,6 +6,7 @@
 // has a native SHA-256 and the text is needed for storage anyway.
 // It detects faults, not forgeries by a peer that holds the key.
 
+import { wordAt } from '../lib/bytes.ts';
 import { DAY_MS } from '../lib/time.ts';
 import { fieldsText } from './canonical.ts';
 import type { RecordKey, StoredRecord } from './record.ts';
@@ -182,12 +183,4 @@ function subtract(a: Sum, b: Sum): Sum {
     (a[2] - b[2]) >>> 0,
     (a[3] - b[3] - borrow1) >>> 0,
   ];
-}
-
-function wordAt(bytes: Uint8Array, at: number): number {
-  const a = bytes[at]!;
-  const b = bytes[at + 1]!;
-  const c = bytes[at + 2]!;
-  const d = bytes[at + 3]!;
-  return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
 }

@@ -96,6 +96,11 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return difference === 0;
 }
 
+/** Reads a big-endian 32-bit unsigned integer. */
+export function wordAt(bytes: Uint8Array, at: number): number {
+  return bytes[at]! * 2 ** 24 + ((bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!);
+}
+
 function toWideUtf8(text: string): Uint8Array {
   const bytes: number[] = [];
   for (const character of text) {

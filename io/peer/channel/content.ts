@@ -11,6 +11,7 @@
 import { hash } from 'node:crypto';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { refuse } from '../../../core/channel/refusal.ts';
+import { wordAt } from '../../../core/lib/bytes.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../../core/lib/json.ts';
 
 export type JsonText = string;
@@ -63,11 +64,6 @@ function packed(form: number, bytes: number, body: Uint8Array): Uint8Array {
 export function unpackedBytes(packed: Uint8Array): number {
   if (packed.length < HEAD_BYTES) refuse('decoding', 'the content is truncated');
   return wordAt(packed, 1);
-}
-
-/** Reads a big-endian 32-bit unsigned integer. */
-export function wordAt(bytes: Uint8Array, at: number): number {
-  return bytes[at]! * 2 ** 24 + ((bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!);
 }
 
 /** Whether the content carries raw bytes. If so, use `unpackWithAttachment` instead of `unpack`. */

@@ -13,10 +13,9 @@ import {
 } from 'node:crypto';
 import { refuse } from '../../../core/channel/refusal.ts';
 import type { FastHeader, FastSession, Sessions, Stamp } from '../../../core/channel/sessions.ts';
-import { fromBase64Url } from '../../../core/lib/bytes.ts';
+import { fromBase64Url, wordAt } from '../../../core/lib/bytes.ts';
 import { NONCE_BYTES, syntheticNonce } from '../../pki/crypto/nonce.ts';
 import { isMarked } from '../identity/marked-key.ts';
-import { wordAt } from './content.ts';
 
 const ID_BYTES = 4;
 const BOOT_BYTES = 16;

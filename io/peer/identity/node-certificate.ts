@@ -10,7 +10,6 @@ import { equalBytes, toBase64Url } from '../../../core/lib/bytes.ts';
 import { kemSpki } from '../../pki/crypto/ml-kem.ts';
 import {
   bitString,
-  boolean,
   characterString,
   contextTag,
   explicit,
@@ -25,6 +24,7 @@ import {
   unsignedInteger,
 } from '../../pki/der.ts';
 import { DerReader, readBitString, readSequence } from '../../pki/der-reader.ts';
+import { extension } from '../../pki/x509/extensions.ts';
 import { keyIdOf } from '../../pki/x509/issuer.ts';
 
 const ECDSA_SHA256 = sequence(objectIdentifier('1.2.840.10045.4.3.2'));
@@ -93,10 +93,10 @@ function signedPart(content: CertificateContent, spki: Uint8Array): Uint8Array {
     characterString(contextTag(6, 'primitive'), uri),
   );
   const extensions = [
-    extension('2.5.29.19', true, sequence()),
-    extension('2.5.29.15', true, namedBits([0])),
-    extension('2.5.29.14', false, octetString(keyIdOf(pointOf(spki)))),
-    extension('2.5.29.17', false, sequence(...names)),
+    extension('basicConstraints', 'critical', sequence()),
+    extension('keyUsage', 'critical', namedBits([0])),
+    extension('subjectKeyIdentifier', 'not critical', octetString(keyIdOf(pointOf(spki)))),
+    extension('subjectAltName', 'not critical', sequence(...names)),
   ];
   return sequence(
     explicit(0, integer(2)),
@@ -108,11 +108,6 @@ function signedPart(content: CertificateContent, spki: Uint8Array): Uint8Array {
     spki,
     explicit(3, sequence(...extensions)),
   );
-}
-
-function extension(oid: string, critical: boolean, value: Uint8Array): Uint8Array {
-  const flag = critical ? [boolean(true)] : [];
-  return sequence(objectIdentifier(oid), ...flag, octetString(value));
 }
 
 interface CertificateParts {

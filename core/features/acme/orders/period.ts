@@ -11,7 +11,7 @@ import type { Transaction } from '../app.ts';
 import { HeldProblem } from '../held.ts';
 import { caDenial } from '../issuance/gate.ts';
 import { optionalTime } from '../web/payload-members.ts';
-import { type Problem, problem } from '../web/problem.ts';
+import { malformed, problem } from '../web/problem.ts';
 
 /** Unix milliseconds. */
 export interface Period {
@@ -94,8 +94,4 @@ export function readPeriod(ca: CaPolicy, payload: JsonObject, nowMs: number): Pe
 /** Many clients send fractional seconds, which certificates cannot have (RFC 5280 §4.1.2.5). */
 export function wholeSecond(ms: number | undefined): number | undefined {
   return ms === undefined ? undefined : Math.floor(ms / 1000) * 1000;
-}
-
-function malformed(detail: string): Problem {
-  return problem('malformed', detail);
 }

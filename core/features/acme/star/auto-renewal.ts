@@ -15,7 +15,7 @@ import { type AutoRenewal, overlapMs } from '../records/auto-renewal.ts';
 import { ORDER } from '../records/kinds.ts';
 import { certificateSpec, orderSpec } from '../records/records.ts';
 import { optionalBoolean, optionalMember, optionalTime } from '../web/payload-members.ts';
-import { type Problem, problem } from '../web/problem.ts';
+import { malformed } from '../web/problem.ts';
 
 /** The directory metadata (§3.2); undefined if auto-renewal is disabled. */
 export function offeredRenewal({ autoRenewal }: Policy): JsonObject | undefined {
@@ -140,8 +140,4 @@ function milliseconds(requested: JsonObject, name: string): number {
     return (seconds as number) * 1000;
   }
   throw malformed(`"${name}" must be a number of seconds`);
-}
-
-function malformed(detail: string): Problem {
-  return problem('malformed', detail);
 }

@@ -18,7 +18,7 @@ import {
 } from '../../../lib/jws-algorithm.ts';
 import type { Primitives } from '../../../lib/primitives.ts';
 import { optionalMember } from './payload-members.ts';
-import { type Problem, problem } from './problem.ts';
+import { malformed, type Problem, problem } from './problem.ts';
 
 /** A well-formed JWS. Its contents are untrusted until the signature is verified. */
 export interface Jws {
@@ -240,8 +240,4 @@ function unsupported(alg: string, algorithms: readonly string[]): Problem {
       algorithms,
     },
   );
-}
-
-function malformed(detail: string): Problem {
-  return problem('malformed', detail);
 }

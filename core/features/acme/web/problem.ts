@@ -104,6 +104,10 @@ export function problem(type: ProblemType, detail: Explained, extras: ProblemExt
   return new Problem(type, detail, extras);
 }
 
+export function malformed(detail: string): Problem {
+  return problem('malformed', detail);
+}
+
 export type ProblemDocument = JsonObject & { readonly type: string; readonly detail: string };
 
 /** The problem document (RFC 7807) of a problem. */
