@@ -3,6 +3,7 @@
 // Invariant: a report has only durations on this node's monotonic clock, so no two clocks are compared.
 
 import { count, flag, id, list, object, type Shape } from '../../crdt/shape.ts';
+import { putLatest } from '../../lib/bounded-map.ts';
 
 /** One process, as a peer has seen it. */
 export type Sighting = {
@@ -104,9 +105,7 @@ export class Sightings {
     if (entry?.hasYielded !== hasYielded || hasGap)
       entry = { firstMonoMs: monoMs, lastMonoMs: monoMs, hasYielded };
     entry.lastMonoMs = monoMs;
-    entries.delete(process);
-    entries.set(process, entry);
-    if (entries.size > MAX_PROCESSES) entries.delete(entries.keys().next().value!);
+    putLatest(entries, process, entry, MAX_PROCESSES);
     this.#nodes.set(node, entries);
     return entry;
   }

@@ -17,6 +17,7 @@ import {
   withDifferences,
 } from '../../crdt/version-vector.ts';
 import { assert } from '../../lib/assert.ts';
+import { putLatest } from '../../lib/bounded-map.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
 import type { Json } from '../../lib/json.ts';
 import { LIMITS } from '../../lib/limits.ts';
@@ -222,9 +223,7 @@ export class VectorCodec {
   }
 
   #remember(name: string, known: Known): void {
-    this.#known.delete(name);
-    this.#known.set(name, known);
-    if (this.#known.size > LIMITS.baseVectors) this.#known.delete(this.#known.keys().next().value!);
+    putLatest(this.#known, name, known, LIMITS.baseVectors);
   }
 }
 
@@ -241,10 +240,7 @@ export class VectorCodecs {
     let codec = this.#peers.get(peer);
     if (codec === undefined) {
       codec = new VectorCodec((name) => this.#find(name), this.#extraNames);
-      this.#peers.set(peer, codec);
-      if (this.#peers.size > LIMITS.members) {
-        this.#peers.delete(this.#peers.keys().next().value!);
-      }
+      putLatest(this.#peers, peer, codec, LIMITS.members);
     }
     return codec;
   }

@@ -12,7 +12,7 @@ import { hash } from 'node:crypto';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { refuse } from '../../../core/channel/refusal.ts';
 import { wordAt } from '../../../core/lib/bytes.ts';
-import { isJsonObject, type Json, type JsonObject } from '../../../core/lib/json.ts';
+import { isJsonObject, type Json, type JsonObject, parseJson } from '../../../core/lib/json.ts';
 
 export type JsonText = string;
 
@@ -114,11 +114,8 @@ export function decodeText(bytes: Uint8Array): string {
 
 /** Fails with `decoding`. */
 export function parseContent(text: JsonText): Json {
-  try {
-    return JSON.parse(text) as Json;
-  } catch {
-    return refuse('decoding', 'the content is not JSON');
-  }
+  const json = parseJson(text);
+  return json === undefined ? refuse('decoding', 'the content is not JSON') : json;
 }
 
 function compress(text: Uint8Array, quality: number): Uint8Array {

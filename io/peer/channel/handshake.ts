@@ -19,7 +19,7 @@ import {
   toBase64Url,
   toUtf8,
 } from '../../../core/lib/bytes.ts';
-import type { Json } from '../../../core/lib/json.ts';
+import { type Json, parseJson } from '../../../core/lib/json.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
 import { bodyHash } from './content.ts';
 
@@ -112,11 +112,7 @@ function macOf(key: Uint8Array, transcript: string): Uint8Array {
 
 function parse(body: Uint8Array): { readonly [member: string]: unknown } {
   if (body.length > MAX_HANDSHAKE_BYTES) refuse('size', `${body.length} bytes`);
-  try {
-    const json: unknown = JSON.parse(fromUtf8(body) ?? '');
-    if (typeof json === 'object' && json !== null) return json as { [member: string]: unknown };
-  } catch {
-    // Rejected below.
-  }
+  const json = parseJson(fromUtf8(body) ?? '');
+  if (typeof json === 'object' && json !== null) return json as { [member: string]: unknown };
   return refuse('identity', 'it is not JSON');
 }

@@ -14,6 +14,7 @@ import {
 } from 'node:crypto';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { concatBytes, fromBase64Url, toBase64Url, toUtf8 } from '../../../core/lib/bytes.ts';
+import { parseJson } from '../../../core/lib/json.ts';
 import { OperatorError } from '../../operator-error.ts';
 import { KEM_SEED_BYTES, mlKem768 } from '../../pki/crypto/ml-kem.ts';
 import { clusterKey } from './cluster-key.ts';
@@ -183,12 +184,8 @@ function requireEntry(metadata: ReadonlyMap<string, string>, name: EntryName): s
 }
 
 function parseStoredDescriptor(text: string): NodeDescriptor {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    throw new NodeKeyError('node-key/descriptor', 'it is not JSON');
-  }
+  const json = parseJson(text);
+  if (json === undefined) throw new NodeKeyError('node-key/descriptor', 'it is not JSON');
   const descriptor = readDescriptor(json);
   if ('error' in descriptor) throw new NodeKeyError('node-key/descriptor', descriptor.error);
   return descriptor;

@@ -3,6 +3,7 @@
 // Invariant: no randomness.
 
 import { checkPrimeSync, createECDH, createPrivateKey, hkdfSync } from 'node:crypto';
+import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { noble } from '../crypto/noble.ts';
 import { toPem } from '../pem.ts';
 import { type CaKey, type CaKeyType, isInMemory, readCaKey } from './keys.ts';
@@ -63,8 +64,8 @@ function ecJwk(type: Curve, secret: Uint8Array): { [member: string]: string } {
   const pair = createECDH(name);
   pair.setPrivateKey(d);
   const point = pair.getPublicKey();
-  const [x, y] = [point.subarray(1, length + 1), point.subarray(length + 1)].map(base64Url);
-  return { kty: 'EC', crv, d: base64Url(d), x: x!, y: y! };
+  const [x, y] = [point.subarray(1, length + 1), point.subarray(length + 1)].map(toBase64Url);
+  return { kty: 'EC', crv, d: toBase64Url(d), x: x!, y: y! };
 }
 
 function rsaJwk(secret: Uint8Array): { [member: string]: string } {
@@ -82,7 +83,10 @@ function rsaJwk(secret: Uint8Array): { [member: string]: string } {
     dq: d % (q - 1n),
     qi: inverse(q, p),
   };
-  const members = Object.entries(numbers).map(([name, value]) => [name, base64Url(bytesOf(value))]);
+  const members = Object.entries(numbers).map(([name, value]) => [
+    name,
+    toBase64Url(bytesOf(value)),
+  ]);
   return { kty: 'RSA', ...Object.fromEntries(members) };
 }
 
@@ -115,8 +119,4 @@ function numberOf(bytes: Uint8Array): bigint {
 
 function bytesOf(value: bigint, length: number = Math.ceil(value.toString(16).length / 2)): Buffer {
   return Buffer.from(value.toString(16).padStart(2 * length, '0'), 'hex');
-}
-
-function base64Url(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString('base64url');
 }

@@ -8,6 +8,7 @@
 
 import { asString, registerMember } from '../../../crdt/fields.ts';
 import type { StoredRecord } from '../../../crdt/record.ts';
+import { putLatest } from '../../../lib/bounded-map.ts';
 import { type Identifier, identifierKey } from '../../../lib/names/identifier.ts';
 import { mailboxOf } from '../../../lib/names/mail-address.ts';
 import type { Now } from '../../../lib/time.ts';
@@ -87,12 +88,7 @@ export class Rates {
     const last = counts.at(-1);
     if (last?.slot === slot) last.number++;
     else counts.push({ slot, number: 1 });
-    this.#counts.delete(key);
-    this.#counts.set(key, counts);
-    if (this.#counts.size > this.#limit) {
-      const [oldest] = this.#counts.keys();
-      this.#counts.delete(oldest!);
-    }
+    putLatest(this.#counts, key, counts, this.#limit);
   }
 }
 

@@ -6,6 +6,7 @@
 
 import { assert } from '../../../lib/assert.ts';
 import { equalBytes, fromBase64Url, toBase64Url, toHex } from '../../../lib/bytes.ts';
+import { bad } from '../../../lib/json.ts';
 import type { Primitives } from '../../../lib/primitives.ts';
 import { slot } from '../../../runtime/context.ts';
 import type { Context, NonceIdentity } from '../app.ts';
@@ -145,10 +146,6 @@ function readInteger(bytes: Uint8Array, offset: number, octets: number): number 
   let value = 0;
   for (let i = 0; i < octets; i++) value = value * 256 + bytes[offset + i]!;
   return value;
-}
-
-function bad(reason: string): NonceReading {
-  return { ok: false, reason };
 }
 
 export const noncesOf = slot(({ options: { nonces, primitives, limits } }: Context) => {
