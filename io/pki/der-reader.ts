@@ -5,7 +5,7 @@
 
 import { fromUtf8 } from '../../core/lib/bytes.ts';
 import { parseTime } from '../../core/lib/time.ts';
-import { compareBytes, TAG } from './der.ts';
+import { TAG } from './der.ts';
 
 /** Raised when bytes are not the DER that was expected; the message completes "… is not DER:". */
 export class DerError extends Error {
@@ -205,7 +205,7 @@ export function isDer(bytes: Uint8Array, depth = 24): boolean {
 
 function isAscending(members: readonly DerValue[]): boolean {
   return members.every((member, index) => {
-    return index === 0 || compareBytes(members[index - 1]!.bytes, member.bytes) <= 0;
+    return index === 0 || Buffer.compare(members[index - 1]!.bytes, member.bytes) <= 0;
   });
 }
 

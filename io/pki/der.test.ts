@@ -9,7 +9,6 @@ import {
   bitString,
   boolean,
   characterString,
-  compareBytes,
   contextTag,
   encode,
   explicit,
@@ -280,15 +279,12 @@ test('property: any bytes either throw a DerError or re-encode to themselves', (
   );
 });
 
-test('children come in order, and comparing puts prefixes first', () => {
+test('children come in order', () => {
   const parts = readChildren(value(toHex(sequence(integer(1), nullValue()))), 'it');
   assert.equal(
     parts.map(({ tag }) => tag),
     [TAG.integer, TAG.null],
   );
-  assert.ok(compareBytes(hex('01'), hex('0100')) < 0);
-  assert.ok(compareBytes(hex('02'), hex('0100')) > 0);
-  assert.is(compareBytes(hex('0100'), hex('0100')), 0);
 });
 
 test.run();

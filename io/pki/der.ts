@@ -56,7 +56,7 @@ export function sequence(...parts: readonly Uint8Array[]): Uint8Array {
 
 /** SET OF: the members are put in ascending order of their encodings (X.690 §11.6). */
 export function setOf(...members: readonly Uint8Array[]): Uint8Array {
-  return encode(TAG.set, ...[...members].sort(compareBytes));
+  return encode(TAG.set, ...[...members].sort(Buffer.compare));
 }
 
 /** `[number] EXPLICIT`. */
@@ -135,13 +135,6 @@ export function time(unixMs: number): Uint8Array {
 /** GeneralizedTime for any year, as OCSP requires (RFC 6960 §4.2.1). */
 export function generalizedTime(unixMs: number): Uint8Array {
   return characterString(TAG.generalizedTime, timeDigits(unixMs));
-}
-
-/** Ascending order of octet strings; a prefix comes first. */
-export function compareBytes(a: Uint8Array, b: Uint8Array): number {
-  const shared = Math.min(a.length, b.length);
-  for (let i = 0; i < shared; i++) if (a[i] !== b[i]) return a[i]! - b[i]!;
-  return a.length - b.length;
 }
 
 const ZERO = Uint8Array.of(0);

@@ -19,7 +19,6 @@ import { entryHash } from '../../../core/features/issuance-log/tree-hash.ts';
 import { encodeTrustAnchorId, logIdOf } from '../../../core/features/issuance-log/trust-anchor.ts';
 import { concatBytes, equalBytes } from '../../../core/lib/bytes.ts';
 import { sha256 } from '../../../io/pki/crypto/primitives.ts';
-import { compareBytes } from '../../../io/pki/der.ts';
 import { type Certificate, parseCertificate } from '../../../io/pki/x509/certificate.ts';
 import { refuse } from '../../../io/pki/x509/refusal.ts';
 import { authorityName, type LogAuthority } from './authority-certificate.ts';
@@ -88,7 +87,7 @@ function readSignatures(content: Uint8Array | undefined): readonly SubtreeSignat
 
 /** Shorter ones come first. */
 function compareIds(a: Uint8Array, b: Uint8Array): number {
-  return a.length - b.length || compareBytes(a, b);
+  return a.length - b.length || Buffer.compare(a, b);
 }
 
 /** The log entry for a DER certificate, signed or MTC. Throws X509Refusal or DerError. */
