@@ -8,7 +8,7 @@
 // Never here: clamping. Timestamps are stored unchanged, or nodes would disagree about them.
 
 import { assert } from '../lib/assert.ts';
-import type { Json } from '../lib/json.ts';
+import { isJsonObject, type Json } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { StoredRecord } from './record.ts';
 
@@ -80,8 +80,8 @@ export function follow(
 }
 
 function stampIn(value: Json): string | undefined {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
-  const { at, claimedAt } = value as { readonly [member: string]: Json };
+  if (!isJsonObject(value)) return undefined;
+  const { at, claimedAt } = value;
   const stamp = at ?? claimedAt;
   return typeof stamp === 'string' ? stamp : undefined;
 }

@@ -5,7 +5,7 @@
 // Never here: the meaning of a field, or any clock.
 
 import { assert } from '../lib/assert.ts';
-import type { Json } from '../lib/json.ts';
+import { isJsonObject, type Json } from '../lib/json.ts';
 import { compareJson, compareText, isJson, sameJson } from './canonical.ts';
 import { isTimestamp, type Timestamp } from './hlc.ts';
 import { count as isCount } from './shape.ts';
@@ -106,9 +106,7 @@ export function last<T extends Json>(previous: Json | undefined, at: Timestamp, 
 
 /** The value in a `first` or `last` register; undefined if there is no register. */
 export function registerValue(register: Json | undefined): Json | undefined {
-  if (typeof register !== 'object' || register === null || Array.isArray(register))
-    return undefined;
-  return (register as First).value;
+  return isJsonObject(register) ? register['value'] : undefined;
 }
 
 /** A claim of the epoch after `previous`. The caller decides whether it is allowed. */
@@ -235,7 +233,7 @@ function hasExactly(
   json: unknown,
   names: readonly string[],
 ): json is { readonly [member: string]: unknown } {
-  if (typeof json !== 'object' || json === null || Array.isArray(json)) return false;
+  if (!isJsonObject(json)) return false;
   const hasAll = names.every((name) => Object.hasOwn(json, name));
   return hasAll && Object.keys(json).length === names.length;
 }
