@@ -15,7 +15,8 @@ import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
 import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import { connectMariadb } from './mariadb-open.ts';
 import { connectPostgres } from './postgres-open.ts';
-import { openSqlite, type SqliteOptions } from './sqlite.ts';
+import { openSqlite } from './sqlite.ts';
+import type { SqliteOptions } from './sqlite-open.ts';
 import { openDatabase } from './sqlite-open.ts';
 
 type Settings = Readonly<Record<string, unknown>>;

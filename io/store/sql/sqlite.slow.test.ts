@@ -20,8 +20,9 @@ import { type Batch, MAX_WAITING, type Store, type StoreError } from '../store.t
 import { batchOf, failureOf, sampleRecord } from '../testing/samples.contract.ts';
 import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import { storeContract } from '../testing/store.contract.ts';
-import { openSqlite, type SqliteOptions } from './sqlite.ts';
+import { openSqlite } from './sqlite.ts';
 import { connectSqlite, type SqliteDriver } from './sqlite-driver.ts';
+import type { SqliteOptions } from './sqlite-open.ts';
 import { readSqlite } from './sqlite-reader.ts';
 
 for (const driver of LOADED_DRIVERS) {

@@ -22,8 +22,6 @@ import type { PackedBatch } from './sqlite-database.ts';
 import type { SqliteOptions } from './sqlite-open.ts';
 import type { Request, WorkerFailure, WorkerStart } from './sqlite-worker.ts';
 
-export type { SqliteOptions } from './sqlite-open.ts';
-
 interface Waiting {
   readonly resolve: (answer: unknown) => void;
   readonly reject: (error: StoreError) => void;
