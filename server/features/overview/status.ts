@@ -10,7 +10,7 @@ import { formatDetails } from '../../cli/search-results.ts';
 import { findServer, show } from '../../cli/server-command.ts';
 import { expiryText } from '../ca/cli/show.ts';
 import type { CaDetails } from '../ca/queries.ts';
-import { clusterProblemText } from '../cluster/cli/status.ts';
+import { clusterProblemText, fetchCluster } from '../cluster/cli/status.ts';
 import { type Health, healthOf } from '../cluster/console/health.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
 import { backupText, coverageText, findingText, summarize } from './findings-text.ts';
@@ -108,7 +108,7 @@ async function fetchStatus(server: AdminServer, countWaitMs?: number): Promise<S
     error instanceof AdminFailure && error.status === 404 ? null : withheld(error);
   const list = await callRoute(server, 'GET /admin/ca', {}, 'items').catch(withheld);
   const items = list?.items ?? [];
-  const cluster = await fetchCluster(server).catch(withheld);
+  const cluster = await fetchClusterHealth(server).catch(withheld);
   const found = await callRoute(server, 'GET /admin/findings', {}, 'findings').catch(unsupported);
   const findings = found?.findings ?? null;
   const counting = fetchCounts({ ...server, timeoutMs: countWaitMs }).catch(withheld);
@@ -154,13 +154,9 @@ async function fetchCounts(server: AdminServer): Promise<CertificateCounts> {
   return { valid, expiring, overdue, missed, issuedToday: issued, failedToday: failed, countedMs };
 }
 
-async function fetchCluster(server: AdminServer): Promise<ClusterHealth> {
-  try {
-    return clusterHealthOf(await callRoute(server, 'GET /admin/gossip/status', {}, 'members'));
-  } catch (error) {
-    if (error instanceof AdminFailure && error.status === 409) return SINGLE_NODE;
-    throw error;
-  }
+async function fetchClusterHealth(server: AdminServer): Promise<ClusterHealth> {
+  const status = await fetchCluster(server);
+  return status === undefined ? SINGLE_NODE : clusterHealthOf(status);
 }
 
 export function clusterHealthOf(status: ClusterStatus): ClusterHealth {

@@ -4,18 +4,19 @@
 
 import { printableData } from '../../../../io/printable.ts';
 import { problemText } from '../../../../io/problem-text.ts';
-import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import {
+  AdminFailure,
+  type AdminServer,
+  callRoute,
+  unlessStatus,
+} from '../../../cli/admin-client.ts';
 import { WIDTH } from '../../../cli/layout.ts';
 import type { CaDetails, ChainCertificate } from '../queries.ts';
 
 /** Empty for a server that is too old to list its CAs, and so cannot have rotated its secret. */
 export async function fetchCas(server: AdminServer): Promise<readonly CaDetails[]> {
-  try {
-    return printableData(await callRoute(server, 'GET /admin/ca', {}, 'items')).items;
-  } catch (error) {
-    if (error instanceof AdminFailure && error.status === 404) return [];
-    throw error;
-  }
+  const list = await unlessStatus([404], callRoute(server, 'GET /admin/ca', {}, 'items'));
+  return list === undefined ? [] : printableData(list).items;
 }
 
 /** Empty if no such key is left. `revoked`: serial numbers that were revoked just now. */

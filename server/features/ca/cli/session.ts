@@ -18,7 +18,12 @@ import { generateCaKey, isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { StoreError } from '../../../../io/store/store.ts';
-import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import {
+  AdminFailure,
+  type AdminServer,
+  callRoute,
+  unlessStatus,
+} from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { paragraphs } from '../../../cli/layout.ts';
 import { findServerStrictly, warn, warnIfGiven } from '../../../cli/server-command.ts';
@@ -432,14 +437,10 @@ export async function heldRoots({ config, context }: CaCommand): Promise<readonl
 
 /** A key that is sealed under an earlier secret could be opened with a stolen node's files. */
 async function requireCurrentSecret(server: AdminServer, secret: ClusterSecret): Promise<void> {
-  try {
-    const { fingerprint } = await callRoute(server, 'GET /admin/gossip/secret', {}, 'fingerprint');
-    if (fingerprint === secret.fingerprint) return;
-  } catch (error) {
-    // A server without this route cannot have rotated its secret.
-    if (error instanceof AdminFailure && error.status === 404) return;
-    throw error;
-  }
+  const request = callRoute(server, 'GET /admin/gossip/secret', {}, 'fingerprint');
+  // A server without this route cannot have rotated its secret.
+  const current = await unlessStatus([404], request);
+  if (current === undefined || current.fingerprint === secret.fingerprint) return;
   throw new AdminFailure({
     problem: 'this host does not have the current cluster secret',
     fix: `copy cluster-secret.pem from a node to ${clusterSecretFile(server)}`,

@@ -5,7 +5,12 @@ import type { Explanation } from '../../../../core/lib/explanation.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
 import { printable, quote, shellOption } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
-import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import {
+  AdminFailure,
+  type AdminServer,
+  callRoute,
+  unlessStatus,
+} from '../../../cli/admin-client.ts';
 import { type Context, UsageError } from '../../../cli/command.ts';
 import { routeOptions } from '../../../cli/route-options.ts';
 import { fetchPages } from '../../../cli/search-results.ts';
@@ -91,13 +96,8 @@ export async function fetchFirst(
 }
 
 /** Undefined if the server rejects the search, as an older one does for a filter that it does not know. */
-export async function ifSupported<T>(search: Promise<T>): Promise<T | undefined> {
-  try {
-    return await search;
-  } catch (error) {
-    if (error instanceof AdminFailure && error.status === 400) return undefined;
-    throw error;
-  }
+export function ifSupported<T>(search: Promise<T>): Promise<T | undefined> {
+  return unlessStatus([400], search);
 }
 
 /** Whether an issuer passes the filter --ca, which names a CA or one of its keys. */

@@ -21,6 +21,7 @@ import {
 } from '../../ca/cli/plan.ts';
 import type { Change, ClusterStatus } from '../schemas.ts';
 import { LOG_ENDED } from './node.ts';
+import { fetchCluster } from './status.ts';
 
 interface Remedy {
   readonly action: string;
@@ -278,16 +279,6 @@ async function undo(server: AdminServer, change: Change, context: Context): Prom
   }
   if (next) context.stderr(`${label(change)}\nnext: ${next}\n`);
   return true;
-}
-
-/** Undefined in single-node mode. */
-async function fetchCluster(server: AdminServer): Promise<ClusterStatus | undefined> {
-  try {
-    return await callRoute(server, 'GET /admin/gossip/status', {}, 'members');
-  } catch (error) {
-    if (error instanceof AdminFailure && error.status === 409) return undefined;
-    throw error;
-  }
 }
 
 async function fetchChanges(server: AdminServer, filters: Filters): Promise<readonly Change[]> {

@@ -6,7 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { adviceText } from '../../../../core/lib/explanation.ts';
 import { elide } from '../../../../io/printable.ts';
 import { problemText, wrapProse } from '../../../../io/problem-text.ts';
-import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import {
+  AdminFailure,
+  type AdminServer,
+  callRoute,
+  unlessStatus,
+} from '../../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
 import { columns, definitions, type Paint, painter, WIDEST, WIDTH } from '../../../cli/layout.ts';
 import { reportFailure } from '../../../cli/run.ts';
@@ -55,6 +60,11 @@ async function showOnce(
   const paint = painter(context.hasColors.print);
   show(values, context, status, (shown) => `${isFirst ? '' : '\n'}${statusPage(shown, paint)}`);
   return isHealthy(status);
+}
+
+/** Undefined in single-node mode. */
+export function fetchCluster(server: AdminServer): Promise<ClusterStatus | undefined> {
+  return unlessStatus([409], callRoute(server, 'GET /admin/gossip/status', {}, 'members'));
 }
 
 /** A skewed clock and an overdue sync are shown, but do not change this command's exit code. */
