@@ -49,7 +49,7 @@ document.addEventListener('click', (event) => {
   if (button === null) return;
   const { open, call, copy } = button.dataset;
   if (open !== undefined) renderDialog(open)?.showModal();
-  if (button.dataset['close'] !== undefined) closeFrom(button);
+  if (button.dataset['close'] !== undefined) button.closest('dialog')?.close();
   if (button.dataset['fold'] !== undefined)
     button.ariaExpanded = String(button.ariaExpanded !== 'true');
   if (call !== undefined) void perform(button, call, {});
@@ -337,10 +337,6 @@ function showAlert(source: HTMLElement, text: string, command?: string): void {
 
 function renderDialog(id: string): HTMLDialogElement | null {
   return document.getElementById(id) as HTMLDialogElement | null;
-}
-
-function closeFrom(button: HTMLElement): void {
-  button.closest('dialog')?.close();
 }
 
 function element<K extends keyof HTMLElementTagNameMap>(

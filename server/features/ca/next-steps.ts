@@ -27,7 +27,7 @@ export function revocationStep(settings: CaConfig, ca: OpenedCa): Required<NextS
   return { fix: 'replace its key', command: `akamu ca renew --new-key${options}` };
 }
 
-export function caOption({ id, isDefault }: CaConfig): string {
+export function caOption({ id, isDefault }: Pick<CaConfig, 'id' | 'isDefault'>): string {
   return isDefault ? '' : ` --ca ${id}`;
 }
 

@@ -28,7 +28,7 @@ import { groupBy, loadRecords, oneOf, paddedChunks } from '../../api/find.ts';
 import type { Infer } from '../../api/schema.ts';
 import { type ChangeSource, QueryCache } from '../../node/query-cache.ts';
 import { REPLACED, REVOKED, WAITING } from '../certificates/queries/certificates.ts';
-import { allWithTerms, queryHits } from '../certificates/queries/hits.ts';
+import { allWithTerms, type Hit, queryHits } from '../certificates/queries/hits.ts';
 import { resolveTerms } from '../certificates/queries/patterns.ts';
 import type { RECALLS } from './schemas.ts';
 
@@ -41,11 +41,7 @@ export interface RecalledPage {
   readonly next: Cursor | undefined;
 }
 
-export interface Cursor {
-  readonly term: string;
-  readonly atMs: number;
-  readonly id: string;
-}
+export type Cursor = Hit;
 
 const PAGE = 200;
 /** One certificate describes its recall; the others are spares for rows that were lost or just changed. */

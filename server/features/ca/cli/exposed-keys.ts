@@ -4,18 +4,14 @@
 
 import { printableData } from '../../../../io/printable.ts';
 import { problemText } from '../../../../io/problem-text.ts';
-import {
-  AdminFailure,
-  type AdminServer,
-  callRoute,
-  unlessStatus,
-} from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
 import { WIDTH } from '../../../cli/layout.ts';
+import { caOption } from '../next-steps.ts';
 import type { CaDetails, ChainCertificate } from '../queries.ts';
 
 /** Empty for a server that is too old to list its CAs, and so cannot have rotated its secret. */
 export async function fetchCas(server: AdminServer): Promise<readonly CaDetails[]> {
-  const list = await unlessStatus([404], callRoute(server, 'GET /admin/ca', {}, 'items'));
+  const list = await callRoute(server, 'GET /admin/ca', {}, 'items').catch(ignoring(404));
   return list === undefined ? [] : printableData(list).items;
 }
 
@@ -64,8 +60,4 @@ function retirement(ca: CaDetails, { role, serial }: ChainCertificate): string {
   return role === 'root'
     ? `# ${serial} is a root: remove it from all trust stores`
     : `akamu ca root-list${caOption(ca)} --revoke ${serial}`;
-}
-
-export function caOption({ id, isDefault }: CaDetails): string {
-  return isDefault ? '' : ` --ca ${id}`;
 }

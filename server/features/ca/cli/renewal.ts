@@ -21,6 +21,7 @@ import { beginCeremony, renew } from '../authority/changes/renewal.ts';
 import { type AuthorityConfig, CaError, caPaths } from '../authority/config.ts';
 import { readCertFile } from '../authority/files/read.ts';
 import { saveCertificates } from '../authority/files/save.ts';
+import { certificatesOf } from '../authority/history/derive.ts';
 import { generationsOf, latestGeneration } from '../authority/history/key-history.ts';
 import { withKeyPassword } from './key-password.ts';
 import { approve } from './plan.ts';
@@ -149,9 +150,7 @@ async function newRootKey(session: CaSession, location: string): Promise<Signer>
   const key = await withKeyPassword(session, 'new-root-password-file', (ca) => {
     return keyAt({ ...session, ca }, '--new-root-key', location);
   });
-  const used = generationsOf(session.history).flatMap(({ issuer, parents, alternate = [] }) => {
-    return [issuer.certificate, ...parents, ...alternate];
-  });
+  const used = generationsOf(session.history).flatMap(certificatesOf);
   if (used.every(({ spki }) => !equalBytes(spki, key.publicKey.spki))) return key;
   throw new CaError({
     problem: '--new-root-key names a key that this CA already uses',

@@ -7,7 +7,7 @@ import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import type { Infer } from '../../../api/schema.ts';
-import { type AdminServer, callRoute, unlessStatus } from '../../../cli/admin-client.ts';
+import { type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
 import { warn } from '../../../cli/server-command.ts';
 import type { CA_STATE } from '../api/schemas.ts';
@@ -34,7 +34,7 @@ const NOT_APPLIED = {
 /** Undefined if the server still runs an earlier release. */
 export async function fetchState({ config, ca }: Target): Promise<ServerState | undefined> {
   const request = callRoute(config, 'GET /admin/ca/{ca}/state', { ca: ca.id }, 'records');
-  return await unlessStatus([404], request);
+  return await request.catch(ignoring(404));
 }
 
 /**

@@ -18,12 +18,7 @@ import { generateCaKey, isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { StoreError } from '../../../../io/store/store.ts';
-import {
-  AdminFailure,
-  type AdminServer,
-  callRoute,
-  unlessStatus,
-} from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { paragraphs } from '../../../cli/layout.ts';
 import { findServerStrictly, warn, warnIfGiven } from '../../../cli/server-command.ts';
@@ -439,7 +434,7 @@ export async function heldRoots({ config, context }: CaCommand): Promise<readonl
 async function requireCurrentSecret(server: AdminServer, secret: ClusterSecret): Promise<void> {
   const request = callRoute(server, 'GET /admin/gossip/secret', {}, 'fingerprint');
   // A server without this route cannot have rotated its secret.
-  const current = await unlessStatus([404], request);
+  const current = await request.catch(ignoring(404));
   if (current === undefined || current.fingerprint === secret.fingerprint) return;
   throw new AdminFailure({
     problem: 'this host does not have the current cluster secret',

@@ -3,7 +3,8 @@
 import { matchSerial } from '../../../../core/lib/serial.ts';
 import { quote } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
-import { caOption, fetchCas } from './exposed-keys.ts';
+import { caOption } from '../next-steps.ts';
+import { fetchCas } from './exposed-keys.ts';
 
 /** Throws if the text is the serial number of a subordinate CA, or a long enough prefix. */
 export async function refuseSubordinate(server: AdminServer, text: string): Promise<void> {

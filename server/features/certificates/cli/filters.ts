@@ -5,12 +5,7 @@ import type { Explanation } from '../../../../core/lib/explanation.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
 import { printable, quote, shellOption } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
-import {
-  AdminFailure,
-  type AdminServer,
-  callRoute,
-  unlessStatus,
-} from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
 import { type Context, UsageError } from '../../../cli/command.ts';
 import { routeOptions } from '../../../cli/route-options.ts';
 import { fetchPages } from '../../../cli/search-results.ts';
@@ -97,7 +92,7 @@ export async function fetchFirst(
 
 /** Undefined if the server rejects the search, as an older one does for a filter that it does not know. */
 export function ifSupported<T>(search: Promise<T>): Promise<T | undefined> {
-  return unlessStatus([400], search);
+  return search.catch(ignoring(400));
 }
 
 /** Whether an issuer passes the filter --ca, which names a CA or one of its keys. */

@@ -13,12 +13,7 @@ import { isSameCertificate, parseCertificate } from '../../../../io/pki/x509/cer
 import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 import { summarize } from '../../../../io/pki/x509/summary.ts';
 import { printableData, quote, shellWord } from '../../../../io/printable.ts';
-import {
-  AdminFailure,
-  type AdminServer,
-  callRoute,
-  unlessStatus,
-} from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
 import { type Context, operatorPath, UsageError } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
 import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
@@ -94,7 +89,7 @@ export async function serialFrom(server: AdminServer, digits: string): Promise<s
 
 /** The certificate with exactly this serial number, if there is one. */
 export function fetchCertificate(server: AdminServer, serial: string) {
-  return unlessStatus([404], callRoute(server, 'GET /admin/certs/{serial}', { serial }, 'pem'));
+  return callRoute(server, 'GET /admin/certs/{serial}', { serial }, 'pem').catch(ignoring(404));
 }
 
 /** Reads a certificate's file, which may also hold its chain and its key, and asks the server for it. */

@@ -6,12 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { adviceText } from '../../../../core/lib/explanation.ts';
 import { elide } from '../../../../io/printable.ts';
 import { problemText, wrapProse } from '../../../../io/problem-text.ts';
-import {
-  AdminFailure,
-  type AdminServer,
-  callRoute,
-  unlessStatus,
-} from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
 import { columns, definitions, type Paint, painter, WIDEST, WIDTH } from '../../../cli/layout.ts';
 import { reportFailure } from '../../../cli/run.ts';
@@ -64,7 +59,7 @@ async function showOnce(
 
 /** Undefined in single-node mode. */
 export function fetchCluster(server: AdminServer): Promise<ClusterStatus | undefined> {
-  return unlessStatus([409], callRoute(server, 'GET /admin/gossip/status', {}, 'members'));
+  return callRoute(server, 'GET /admin/gossip/status', {}, 'members').catch(ignoring(409));
 }
 
 /** A skewed clock and an overdue sync are shown, but do not change this command's exit code. */

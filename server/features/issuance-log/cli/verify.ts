@@ -11,7 +11,7 @@ import { OperatorError } from '../../../../io/operator-error.ts';
 import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { isCaCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { attempt, explainReading } from '../../../../io/pki/x509/refusal.ts';
-import { shellWord } from '../../../../io/printable.ts';
+import { shellWord, truncateList } from '../../../../io/printable.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { findServerStrictly, show } from '../../../cli/server-command.ts';
@@ -210,7 +210,6 @@ async function requireAll(
 ): Promise<void> {
   const { missing = [] } = certificates ?? {};
   if (config === undefined || missing.length === 0) return;
-  const rest = missing.length > MAX_REPORTED ? [`and ${missing.length - MAX_REPORTED} more`] : [];
   const status = await callRoute(config, 'GET /admin/log', {}, 'isOn');
   const stopped = status.isOn ? status.stopped : 'it is not running on this node';
   const why =
@@ -218,7 +217,7 @@ async function requireAll(
       ? 'The log is not stalled, so find out who added them to the database.'
       : `The log is stalled: ${stopped}.`;
   const many = `${missing.length} of this node's certificates are missing from the log:`;
-  throw new OperatorError([many, ...missing.slice(0, MAX_REPORTED), ...rest, why].join('\n'));
+  throw new OperatorError([many, ...truncateList(missing, MAX_REPORTED), why].join('\n'));
 }
 
 /** Saves the evidence when two signed checkpoints contradict each other. */

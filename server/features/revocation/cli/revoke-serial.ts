@@ -6,7 +6,7 @@ import { SERIAL_DIGITS, serialOf } from '../../../../core/lib/serial.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { printableData, quote, truncateList } from '../../../../io/printable.ts';
-import { type AdminServer, callRoute, unlessStatus } from '../../../cli/admin-client.ts';
+import { type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
 import {
   type Context,
   type OptionValues,
@@ -97,5 +97,5 @@ export function lostFileCommand(serial: string, ca: string, reason: number): str
 async function fetchLines(server: AdminServer, exactName: string) {
   const request = fetchFound(server, 'GET /admin/import/lines', { exactName }, Infinity);
   // An operator who is limited to some CAs may not read them, and an older server has none.
-  return (await unlessStatus([403, 404], request))?.items ?? [];
+  return (await request.catch(ignoring(403, 404)))?.items ?? [];
 }

@@ -26,17 +26,17 @@ import { OID, type OidName } from '../../../../../io/pki/x509/oids.ts';
 import { type CaPlanParts, planRoot } from '../profile.ts';
 
 /** The extensions with the URLs of the parent's CRL and certificate. */
-export const URL_EXTENSIONS: readonly OidName[] = ['crlDistributionPoints', 'authorityInfoAccess'];
+const URL_EXTENSIONS: readonly OidName[] = ['crlDistributionPoints', 'authorityInfoAccess'];
 
 /** `old` with a new serial number, expiry and URLs. `parent` is `old` itself for a root. */
 export function planRenewal(
   old: Certificate,
   parent: Issuer,
   { serial, notAfterMs }: Pick<CaPlanParts, 'serial' | 'notAfterMs'>,
-  urls: readonly Uint8Array[] = extensionsOf(old, URL_EXTENSIONS),
+  urls: readonly Uint8Array[] = urlExtensionsOf(old),
 ): CertificatePlan {
   const { issuer, subject, spki, notBeforeMs } = old;
-  const oldUrls = extensionsOf(old, URL_EXTENSIONS);
+  const oldUrls = urlExtensionsOf(old);
   const copied = old.extensions.map((each) => {
     // easy-rsa does not mark it as critical, which RFC 5280 §4.2.1.9 requires.
     if (each.oid === OID.basicConstraints && !each.critical) {
@@ -83,12 +83,9 @@ export function successorExtensions(old: Certificate, keyId: Uint8Array): readon
   return [basicConstraintsCa(0), subjectKeyIdentifier(keyId), ...kept.map(({ bytes }) => bytes)];
 }
 
-/** The extensions with these names, where the certificate has them. */
-export function extensionsOf(
-  { extensions }: Certificate,
-  names: readonly OidName[],
-): readonly Uint8Array[] {
-  return names.flatMap((name) => findExtension(extensions, name)?.bytes ?? []);
+/** Those of `URL_EXTENSIONS` that the certificate has. */
+export function urlExtensionsOf({ extensions }: Certificate): readonly Uint8Array[] {
+  return URL_EXTENSIONS.flatMap((name) => findExtension(extensions, name)?.bytes ?? []);
 }
 
 /** Whether Akamu created this root, as opposed to importing it. */

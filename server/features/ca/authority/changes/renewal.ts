@@ -20,8 +20,7 @@ import {
 } from '../../../../../io/pki/x509/certificate.ts';
 import type { RevokedEntry } from '../../../../../io/pki/x509/crl.ts';
 import { type Issuer, makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
-import type { CaKey } from '../../../../../io/pki/x509/keys.ts';
-import { isInMemory } from '../../../../../io/pki/x509/keys.ts';
+import { type CaKey, isInMemory } from '../../../../../io/pki/x509/keys.ts';
 import { commonNamesOf, MAX_NAME_PART, withCommonName } from '../../../../../io/pki/x509/name.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../../io/printable.ts';
@@ -37,7 +36,7 @@ import { requireUnrevoked } from '../history/revoked-key.ts';
 import { urlExtensions } from '../leaves/leaf-policy.ts';
 import { type CaPlanParts, floorToSecond, positiveSerial } from '../profile.ts';
 import type { Proposal } from './proposal.ts';
-import { extensionsOf, isOwnRoot, planRenewal, planSuccessor, URL_EXTENSIONS } from './reissue.ts';
+import { isOwnRoot, planRenewal, planSuccessor, urlExtensionsOf } from './reissue.ts';
 
 /** One intermediate of a CA, and its parent with the private key. */
 export interface Ceremony {
@@ -234,7 +233,7 @@ export function rootUrls(
   ocspUrl?: string,
 ): readonly Uint8Array[] {
   const urls = isOwnRoot(ceremony.root) ? configuredUrls(ceremony, config, ocspUrl) : [];
-  return urls.length > 0 ? urls : extensionsOf(ceremony.files.issuer.certificate, URL_EXTENSIONS);
+  return urls.length > 0 ? urls : urlExtensionsOf(ceremony.files.issuer.certificate);
 }
 
 /** A later root is served under the tag of the first intermediate that it signed. */
