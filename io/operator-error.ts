@@ -26,3 +26,13 @@ export function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return isExpectedError(error) ? error.message : (error.stack ?? error.message);
 }
+
+/** Undefined if `read` throws an error of the class `expected`. Any other error is rethrown. */
+export function unlessThrown<T>(expected: new (...args: never[]) => Error, read: () => T) {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof expected) return undefined;
+    throw error;
+  }
+}

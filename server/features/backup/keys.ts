@@ -4,7 +4,7 @@
 import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { CA_FILE, isFileInUse, readCaFile } from '../../../core/features/ca/files.ts';
 import { CA_ISSUER, type CaIssuer, readCaRecords } from '../../../core/features/ca/records.ts';
-import { OperatorError } from '../../../io/operator-error.ts';
+import { OperatorError, unlessThrown } from '../../../io/operator-error.ts';
 import { readAnyPrivateKey, readCertificates } from '../../../io/pki/credentials.ts';
 import { loadKeyFile } from '../../../io/pki/signer/key-file.ts';
 import { passwordFileOf, readPassword } from '../../../io/pki/signer/password.ts';
@@ -175,11 +175,5 @@ function hasSecret(
 function hasPassword(ca: CaConfig): boolean {
   const file = passwordFileOf(ca);
   if (file === undefined) return false;
-  try {
-    readPassword(file);
-    return true;
-  } catch (error) {
-    if (error instanceof OperatorError) return false;
-    throw error;
-  }
+  return unlessThrown(OperatorError, () => readPassword(file)) !== undefined;
 }

@@ -1,7 +1,7 @@
 // The cluster secret as a command on a node's host finds it, and the proof of it that authenticates
 // the command to the local server. Invariant: the secret is read but never sent.
 
-import { OperatorError } from '../../../io/operator-error.ts';
+import { OperatorError, unlessThrown } from '../../../io/operator-error.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import type { SignedRequest } from '../../cli/command.ts';
 import type { Config } from '../../config/config.ts';
@@ -14,7 +14,9 @@ import { clusterSecretFile } from './settings/cas.ts';
 /** An Authorization header for a request; undefined where this user cannot read the secret. */
 export function proofFor(config: Config, request: SignedRequest): string | undefined {
   // A user who may read only the CA key has the secret too, as long as it comes from that key.
-  const secret = ifReadable(() => savedSecret(config)) ?? ifReadable(() => derivedSecret(config));
+  const secret =
+    unlessThrown(OperatorError, () => savedSecret(config)) ??
+    unlessThrown(OperatorError, () => derivedSecret(config));
   return secret && hostProof(secret.key('host'), request, Date.now());
 }
 
@@ -31,14 +33,4 @@ function derivedSecret({ ca }: Config): ClusterSecret | undefined {
   const own = ca.find(({ isDefault }) => isDefault)!;
   const key = openKey('key_file', own.keyFile, caPaths(own));
   return key && firstSecret(key);
-}
-
-/** If the server requires authentication, its response says what to do. */
-function ifReadable(read: () => ClusterSecret | undefined): ClusterSecret | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof OperatorError) return undefined;
-    throw error;
-  }
 }

@@ -17,7 +17,7 @@ import { type Explained, explainError, withContext } from '../../../core/lib/exp
 import { SCHEMA } from '../../../core/modules.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { isolate } from '../../../io/files/volume.ts';
-import { OperatorError } from '../../../io/operator-error.ts';
+import { OperatorError, unlessThrown } from '../../../io/operator-error.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { Config } from '../../config/config.ts';
 import { NO_LINEAGE } from '../../node/journal/lineage.ts';
@@ -70,12 +70,7 @@ export function caKeyIdsFor(config: Config, metadata: ReadonlyMap<string, string
 
 /** Opening the CAs reports a file that is missing or unusable. */
 function certificatesIn(file: string): readonly Certificate[] {
-  try {
-    return readCertFile('cert_file', file)?.certificates ?? [];
-  } catch (error) {
-    if (error instanceof OperatorError) return [];
-    throw error;
-  }
+  return unlessThrown(OperatorError, () => readCertFile('cert_file', file))?.certificates ?? [];
 }
 
 /** What a stopped node's database will hold once the journal has been replayed. */

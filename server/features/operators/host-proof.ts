@@ -3,21 +3,27 @@
 // can only replay that same request, and only for a short time.
 
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
-import type { SignedRequest } from '../../cli/command.ts';
 
 export const HOST_SCHEME = 'Akamu-Host';
 
 /** No allowance for skew: client and server share a clock. */
 const LIFETIME_MS = 60_000;
 
+interface RequestParts {
+  readonly method: string;
+  /** Path and query. */
+  readonly target: string;
+  readonly body: string | Uint8Array;
+}
+
 /** The value of an Authorization header. */
-export function hostProof(key: Uint8Array, request: SignedRequest, nowMs: number): string {
+export function hostProof(key: Uint8Array, request: RequestParts, nowMs: number): string {
   return `${HOST_SCHEME} ${nowMs}.${macOf(key, request, nowMs)}`;
 }
 
 export function isHostProof(
   key: Uint8Array,
-  request: SignedRequest,
+  request: RequestParts,
   header: string,
   nowMs: number,
 ): boolean {
@@ -26,7 +32,7 @@ export function isHostProof(
   return timingSafeEqual(Buffer.from(mac), Buffer.from(macOf(key, request, Number(time))));
 }
 
-function macOf(key: Uint8Array, { method, target, body }: SignedRequest, nowMs: number): string {
+function macOf(key: Uint8Array, { method, target, body }: RequestParts, nowMs: number): string {
   const text = [nowMs, method, target, hash('sha256', body, 'base64url')].join('\n');
   return createHmac('sha256', key).update(text).digest('base64url');
 }

@@ -6,7 +6,7 @@ import { existsSync, statSync } from 'node:fs';
 import { SERIAL_DIGITS, serialOf, serialPrefix } from '../../../../core/lib/serial.ts';
 import { formatTime } from '../../../../core/lib/time.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
-import { OperatorError } from '../../../../io/operator-error.ts';
+import { OperatorError, unlessThrown } from '../../../../io/operator-error.ts';
 import { readX509Certificates } from '../../../../io/pki/credentials.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { isSameCertificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
@@ -144,12 +144,7 @@ function isCopyOf(pem: string, leaf: X509Certificate | undefined): boolean {
 
 /** Undefined if the file cannot be read as one certificate. */
 function leafIn(file: string): X509Certificate | undefined {
-  try {
-    return readLeaf(file);
-  } catch (error) {
-    if (error instanceof FileError) return undefined;
-    throw error;
-  }
+  return unlessThrown(FileError, () => readLeaf(file));
 }
 
 function readLeaf(file: string): X509Certificate {

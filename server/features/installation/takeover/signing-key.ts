@@ -3,7 +3,7 @@
 
 import { type Explained, withContext } from '../../../../core/lib/explanation.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
-import { OperatorError } from '../../../../io/operator-error.ts';
+import { OperatorError, unlessThrown } from '../../../../io/operator-error.ts';
 import { readAnyPrivateKey } from '../../../../io/pki/credentials.ts';
 import { decryptKey } from '../../../../io/pki/signer/key-file.ts';
 import { formatSubject } from '../../../../io/pki/x509/certificate.ts';
@@ -96,12 +96,8 @@ function openWithoutAsking(search: Search, keys: readonly Candidate[]): readonly
   const access = { keyPasswordFile, passwordOption: `--${PASSWORD_OPTION}` };
   return keys.flatMap(({ file, pem }) => {
     if (pem !== undefined) return [];
-    try {
-      return identified(search, file, decryptKey(file, readAnyPrivateKey(file).pem, access), true);
-    } catch (error) {
-      if (error instanceof FileError) return [];
-      throw error;
-    }
+    const decrypt = () => decryptKey(file, readAnyPrivateKey(file).pem, access);
+    return unlessThrown(FileError, () => identified(search, file, decrypt(), true)) ?? [];
   });
 }
 

@@ -4,6 +4,7 @@
 
 import { withSuccessors } from '../../../../../core/features/ca/rollover.ts';
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
+import { unlessThrown } from '../../../../../io/operator-error.ts';
 import { fromPem } from '../../../../../io/pki/pem.ts';
 import type { KeyAccess } from '../../../../../io/pki/signer/password.ts';
 import { isTokenUri } from '../../../../../io/pki/signer/token-uri.ts';
@@ -99,11 +100,6 @@ export function onlineRootKey(
 ): Signer | undefined {
   // A root in a token is for commands only: opening it would block the server.
   if (isTokenUri(file)) return undefined;
-  try {
-    const key = openKey('root key file', file, access);
-    return key && equalBytes(key.publicKey.spki, spki) ? key : undefined;
-  } catch (error) {
-    if (error instanceof CaError) return undefined;
-    throw error;
-  }
+  const key = unlessThrown(CaError, () => openKey('root key file', file, access));
+  return key && equalBytes(key.publicKey.spki, spki) ? key : undefined;
 }

@@ -3,6 +3,7 @@
 
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
 import { FileError } from '../../../../../io/files/operator-file.ts';
+import { unlessThrown } from '../../../../../io/operator-error.ts';
 import {
   type CredentialFile,
   type Part,
@@ -23,12 +24,7 @@ import { unlessMalformed } from '../../../../../io/pki/x509/refusal.ts';
 export function tryReading(path: string): CredentialFile | undefined {
   // To the reader, "-" would be standard input.
   if (path === '-') return undefined;
-  try {
-    return readCredentialFile(path);
-  } catch (error) {
-    if (error instanceof FileError) return undefined;
-    throw error;
-  }
+  return unlessThrown(FileError, () => readCredentialFile(path));
 }
 
 export function certificateIn({ kind, der }: Part): Certificate | undefined {
