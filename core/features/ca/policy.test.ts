@@ -11,10 +11,6 @@ import { type CaPolicy, caById } from './policy.ts';
 const [CA] = POLICY.cas;
 const RENAMED: CaPolicy = { ...CA, id: 'prod', aliases: ['default'] };
 
-function configure(rig: Rig, ca: CaPolicy): void {
-  rig.submit({ kind: 'configure', policy: { ...POLICY, cas: [ca] }, peers: undefined });
-}
-
 function setUp() {
   const rig = new Rig();
   rig.lister = (order) => {
@@ -43,7 +39,7 @@ test("a CA's own ID wins over another's alias", () => {
 
 test('a revocation of an earlier certificate reaches the cached CRL and the status, by either ID', () => {
   const { rig, client, pem, serial, get } = setUp();
-  configure(rig, RENAMED);
+  rig.configure({ cas: [RENAMED] });
   assert.equal(get('/ca/prod/crl'), []);
   assert.is(get(`/ca/prod/status/${serial}`).status, 'good');
   accepted(client.revoke(pem));
@@ -56,17 +52,17 @@ test('a revocation of an earlier certificate reaches the cached CRL and the stat
 test('a cached CRL is replaced when an alias becomes known', () => {
   const { rig, client, pem, serial, get } = setUp();
   accepted(client.revoke(pem));
-  configure(rig, { ...CA, id: 'prod' });
+  rig.configure({ cas: [{ ...CA, id: 'prod' }] });
   assert.equal(get('/ca/prod/crl'), []);
   refused(client.get('/ca/default/crl'), 'malformed', /CA not found/, 404);
-  configure(rig, RENAMED);
+  rig.configure({ cas: [RENAMED] });
   assert.equal(get('/ca/prod/crl'), [serial]);
 });
 
 test('RFC 5280 §5.2.3: CRL numbers keep increasing', () => {
   const { rig, get } = setUp();
   get('/ca/crl');
-  configure(rig, RENAMED);
+  rig.configure({ cas: [RENAMED] });
   accepted(new Client(rig).get('/ca/crl.pem'));
   const [before, after] = rig.listOrders;
   assert.is(after!.number, before!.number + 1);
@@ -75,7 +71,7 @@ test('RFC 5280 §5.2.3: CRL numbers keep increasing', () => {
 test('imported revocations stay, and an import finds earlier certificates', () => {
   const { rig, serial, get } = setUp();
   assert.is(importRevocation(rig, 'default', '0a'), 'imported');
-  configure(rig, RENAMED);
+  rig.configure({ cas: [RENAMED] });
   assert.is(importRevocation(rig, 'prod', '0a'), 'known');
   assert.is(importRevocation(rig, 'prod', serial), 'imported');
   assert.is(rig.select({ kind: 'certificate', state: 'revoked', limit: 9 }).length, 1);
@@ -85,7 +81,7 @@ test('imported revocations stay, and an import finds earlier certificates', () =
 
 test('the directory of a former ID still takes orders', () => {
   const { rig, get } = setUp();
-  configure(rig, RENAMED);
+  rig.configure({ cas: [RENAMED] });
   const client = Client.registered(rig);
   const identifiers = [{ type: 'dns', value: 'b.example.com' }];
   assert.match(get('/acme/default/directory').newOrder, /\/acme\/default\/new-order$/);

@@ -37,8 +37,7 @@ test("RFC 6960 §2.7: a compromised issuer's certificates are revoked, unless th
   const statusOf = (url: string) => JSON.parse(accepted(client.get(of(serialIn(url)))).text);
   const issuer = { id: 'default', keyId: '', untrusted: [] } as const;
   const atMs = rig.now.wallMs - 60_000;
-  const configure = (standing: IssuerPolicy) =>
-    rig.submit({ kind: 'configure', policy: { ...POLICY, issuers: [standing] }, peers: undefined });
+  const configure = (standing: IssuerPolicy) => rig.configure({ issuers: [standing] });
   configure(issuer);
   assert.is(statusOf(live!.url).status, 'good');
   for (const [given, shown] of [

@@ -12,11 +12,10 @@ function orphaned(id: string, issuers: Policy['issuers'] = []) {
   const rig = new Rig({ policy: before });
   const client = Client.registered(rig);
   const { url, pem } = client.certificate(['a.example.com']);
-  const configure = (policy: Policy) => rig.submit({ kind: 'configure', policy, peers: undefined });
-  configure({ ...POLICY, issuers });
+  rig.configure({ ...POLICY, issuers });
   const serial = serialIn(url);
   const revoke = () => JSON.parse(rig.administer({ kind: 'revoke', serial })!.body as string);
-  return { rig, client, pem, serial, revoke, restore: () => configure(before) };
+  return { rig, client, pem, serial, revoke, restore: () => rig.configure(before) };
 }
 
 test('RFC 8555 §7.6: a revocation that no CRL lists is stored, but not confirmed', () => {
