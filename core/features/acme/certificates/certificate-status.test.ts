@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { Client, serialIn } from '../../../testing/client.ts';
 import { Cluster } from '../../../testing/cluster.ts';
 import { accepted, refused } from '../../../testing/expect.ts';
-import { POLICY, Rig } from '../../../testing/rig.ts';
+import { Rig } from '../../../testing/rig.ts';
 import type { IssuerPolicy } from '../../ca/policy.ts';
 
 const of = (serial: string, ca = 'default'): string => `/ca/${ca}/status/${serial}`;
