@@ -59,7 +59,7 @@ export class Throttle {
   readonly #byRequest = new Map<number, Queued>();
   /** By counter, how many queued requests will add to it. */
   readonly #pending = new Map<string, number>();
-  /** The requests that lost their place in a full queue, and have yet to be woken. */
+  /** The requests that lost their place in the queue, and have yet to be woken. */
   readonly #evicted: number[] = [];
   #tokens: number = LIMITS.throttleBurst;
   #refilledMonoMs: number;
@@ -117,6 +117,12 @@ export class Throttle {
     this.#forget(queued);
   }
 
+  /** Takes a request out of the queue without a token, and wakes it so that it is refused. */
+  evict(request: number): void {
+    if (this.#byRequest.has(request)) this.#evicted.push(request);
+    this.remove(request);
+  }
+
   /** Admits a queued request for each token. Returns the wait keys of all that have left the queue. */
   admitQueued(): readonly RecordKey[] {
     const keys = this.#evicted.splice(0).map(waitKey);
@@ -143,8 +149,7 @@ export class Throttle {
     if (this.#byRequest.size < LIMITS.throttleQueue) return true;
     const surplus = this.#queue.surplusFor(owner);
     if (surplus === undefined) return false;
-    this.remove(surplus.request);
-    this.#evicted.push(surplus.request);
+    this.evict(surplus.request);
     return true;
   }
 

@@ -245,6 +245,22 @@ test('a burst of devices waits in the queue of new orders, and all get their cer
   assert.ok(queued > 0);
 });
 
+test('an enrollment that is abandoned in the queue ends at once, and nothing is signed for it', () => {
+  const cluster = new Cluster(['a', 'b'], { durability: 'strict' });
+  const rig = cluster.rig('a');
+  let abandoned: number | undefined;
+  const replies = burst(cluster, 2 * LIMITS.throttleBurst, () => {
+    if (abandoned === undefined && throttleOf(rig.node.context).size > 0) {
+      abandoned = requests;
+      rig.submit({ kind: 'abandon', request: abandoned });
+      assert.is(rig.response(abandoned)?.status, 503);
+    }
+    cluster.hop(50);
+  });
+  assert.ok(abandoned);
+  assert.is(count(rig, 'certificate'), replies.length - 1);
+});
+
 test('a device that has waited too long is refused before anything is signed', () => {
   const cluster = new Cluster(['a', 'b'], { durability: 'strict' });
   const rig = cluster.rig('a');
