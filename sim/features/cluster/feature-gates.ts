@@ -1,7 +1,7 @@
 // Checks feature gates against the releases that the machines really run.
 // Detects: a first opening while a member or configured peer runs an earlier release; a gated record
 // that is created before any opening, or although the node has stored that a member is older; gates
-// that stay closed although every node has their version. Misses: gated messages.
+// that stay closed although every node has their version. Misses: gated messages, unnoticed rollbacks.
 
 import { registerMember, storedStatus } from '../../../core/crdt/fields.ts';
 import { keyText, type StoredRecord } from '../../../core/crdt/record.ts';
@@ -47,9 +47,10 @@ export function featureGates(): Checker {
       const known = writer.disk.get('node', peer.id);
       const isListed =
         writer.peerList === 'all' && mayCall(writer.index, peer.index, world.options);
-      const mustKnow = opens
-        ? known !== undefined || isListed
-        : known !== undefined && Number(registerMember(known, 'announcement', 'protocol')) < needed;
+      const announced = Number(known && registerMember(known, 'announcement', 'protocol'));
+      // A peer that was rolled back keeps its announcement until a sync shows its version.
+      if (announced >= needed) return false;
+      const mustKnow = opens ? known !== undefined || isListed : announced < needed;
       if (!mustKnow) return false;
       // Another machine that has or had the same ID may have announced a different release.
       const isShared = world.nodes.some(({ id, index }) => id === peer.id && index !== peer.index);
