@@ -209,9 +209,8 @@ async function withHangingCommits({ node }: Site, during: During): Promise<void>
   });
 }
 
-async function withoutToken(site: Site, during: During): Promise<void> {
-  await withStub(site, 'isTokenDown', true, during);
-  skipTime(SIGNER_BACKOFF_MS);
+function withoutToken(site: Site, during: During): Promise<void> {
+  return withStub(site, 'isTokenDown', true, during);
 }
 
 async function withoutNames(dns: DnsServer, names: readonly string[], during: During) {
@@ -331,6 +330,8 @@ async function wrongResponses(site: Site, { endpoints, summary }: Clients, outag
   });
 
   await site.node.ready();
+  // Until the node has noticed that the token is back, any retry starts another back-off.
+  if (outage.breaks.includes('signer')) skipTime(SIGNER_BACKOFF_MS);
   for (const each of new Set([...affected.filter(isRead), ...oneOfEachKind(affected)]))
     await requireWorking('after', each);
   return errors;
