@@ -163,7 +163,7 @@ export function decisions(nodes: number, clients: number): fc.Arbitrary<Decision
 }
 
 /** Options within their bounds. */
-export const OPTIONS_SET: fc.Arbitrary<Options> = fc
+const OPTIONS_SET: fc.Arbitrary<Options> = fc
   .record(
     Object.fromEntries(
       OPTION_NAMES.map((name) => {

@@ -81,7 +81,7 @@ export async function measure(
 }
 
 /** Throws unless the chain's leaf is a certificate for the name that was asked for. */
-export function checkCertificate(chain: string, { name }: NamedRequest): void {
+function checkCertificate(chain: string, { name }: NamedRequest): void {
   const names = new X509Certificate(chain).subjectAltName;
   if (names !== `DNS:${name}`) throw new Error(`a certificate for ${names} instead of ${name}`);
 }

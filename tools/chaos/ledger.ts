@@ -19,7 +19,7 @@ export interface Account {
 }
 
 /** Which states may follow which; equal states always may. */
-export const LADDERS = {
+const LADDERS = {
   order: {
     pending: ['ready', 'processing', 'valid', 'invalid'],
     ready: ['processing', 'valid', 'invalid'],

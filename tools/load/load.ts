@@ -49,7 +49,7 @@ const MAX_FAILURES = 20;
  * deadlocks if an order is polled just as it changes. This pace makes that rarer, and still keeps
  * the cores nearly saturated with 10 or more clients.
  */
-export function firstPollMsFor(workers: number): number {
+function firstPollMsFor(workers: number): number {
   return Math.max(2, Math.round(0.8 * workers));
 }
 

@@ -128,11 +128,11 @@ test('no line of the product is longer than 160 columns', () => {
   assert.equal(found, []);
 });
 
-test('every value that the product exports is named in another file', () => {
+test('every exported value is named in another file', () => {
   const files = new Map<string, number>();
   for (const { text } of SOURCES)
     for (const word of new Set(text.match(/\w+/g))) files.set(word, (files.get(word) ?? 0) + 1);
-  const found = PRODUCT.flatMap(({ path, text }) => {
+  const found = SOURCES.flatMap(({ path, text }) => {
     const names = text.match(/(?<=^export (?:const|class|(?:async )?function\*?) )\w+/gm) ?? [];
     return names.filter((name) => files.get(name) === 1).map((name) => `${path}: ${name}`);
   });

@@ -8,7 +8,7 @@ import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { answerTo, LOG_PATH, type LogView } from '../endpoints.ts';
 import { type IssuanceLog, openIssuanceLog } from '../issuance-log.ts';
 
-export const LOG_URL = 'http://ca.example.com/ca/log';
+const LOG_URL = 'http://ca.example.com/ca/log';
 
 /** The same seed gives the same key. */
 export function testLog(seed = 1, id = '32473.1'): IssuanceLog {
