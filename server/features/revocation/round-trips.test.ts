@@ -13,10 +13,12 @@ import { type DerValue, readChildren, readDer, readTime } from '../../../io/pki/
 import { toPem } from '../../../io/pki/pem.ts';
 import { buildCrl } from '../../../io/pki/x509/crl.ts';
 import { CERT_ID_HASHES, type CertIdHash } from '../../../io/pki/x509/ocsp-request.ts';
+import { ocspFailure } from '../../../io/pki/x509/ocsp-response.ts';
 import { encodedOid } from '../../../io/pki/x509/oids.ts';
 import { copySqlite } from '../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { until } from '../../../tools/rig/until.ts';
 import { Member } from '../../testing/member.ts';
 import { akamuAt, currentCrl } from './testing/commands.ts';
 
@@ -92,8 +94,15 @@ async function ocspStatus(member: Member, serial: string, digest: CertIdHash): P
   );
   const body = Buffer.from(sequence(sequence(sequence(sequence(id)))));
   const headers = { 'Content-Type': 'application/ocsp-request' };
-  const response = await fetch(`${member.acmeUrl}/ca/ocsp`, { method: 'POST', headers, body });
-  const outer = readDer(new Uint8Array(await response.arrayBuffer()), TAG.sequence, 'it');
+  let der!: Buffer;
+  // On a busy machine, a dozen signatures can use up the node's signing time for one second.
+  const isAnswered = async () => {
+    const response = await fetch(`${member.acmeUrl}/ca/ocsp`, { method: 'POST', headers, body });
+    der = Buffer.from(await response.arrayBuffer());
+    return !der.equals(ocspFailure('tryLater'));
+  };
+  await until(isAnswered, () => `OCSP keeps answering tryLater for ${serial}`);
+  const outer = readDer(der, TAG.sequence, 'it');
   return childAt(readDer(childAt(outer, 1, 0, 1).content, TAG.sequence, 'it'), 0, 2, 0, 1);
 }
 
