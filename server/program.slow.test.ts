@@ -14,7 +14,7 @@ import { tempDir } from '../io/testing/temp-dir.ts';
 const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
 const SIMULATOR = fileURLToPath(new URL('../sim/bundle.js', import.meta.url));
 
-// Node.js 24 warns on stderr if both are set, and the test runner sets one of them.
+// Node.js warns on stderr if both are set, and the test runner sets one of them.
 delete process.env['FORCE_COLOR'];
 
 interface ProgramRun {

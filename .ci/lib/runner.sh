@@ -95,19 +95,18 @@ is_all_in() {
 
 # The stage runs in its own process group, so that nothing it starts outlives it.
 start() {
-  local name lane node command where=$root priority=0
-  read -r name _ lane node command <<<"$1"
+  local name lane command where=$root priority=0
+  read -r name _ lane command <<<"$1"
   echo "== $name: $command"
   [[ -d $clone/.ci ]] && where=$clone
   [[ $lane == spare ]] && priority=10
   : >"$work/$name.log"
   (
-    [[ $node == host ]] || export PATH=$work/nodes/$node:$PATH
     cd "$where" || exit
     # Cached code would make the coverage imprecise.
     if is_any_in "$covered" " $name "; then
       export NODE_V8_COVERAGE=$work/v8
-    elif [[ $node != host ]]; then
+    else
       export NODE_COMPILE_CACHE=$work/compile-cache
     fi
     exec nice -n "$priority" timeout --kill-after=10 "$stage_limit_secs" \

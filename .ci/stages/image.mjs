@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Replays deploy/Containerfile without a container engine, starts the result and gets a certificate
-// from it. Expects $clone, a built checkout, and $work with the output of the stage `nodes`.
+// from it. Expects $clone, a built checkout, and $work for temporary files.
 //
 // Each stage is a temporary directory that stands for its root, and absolute paths are moved into it.
 // That is only safe for simple commands, so anything that this script does not understand is an error.
@@ -27,7 +27,8 @@ const INSTRUCTIONS = {
   FROM(_, text) {
     const [, image = '', name] = /^(\S+)(?: AS (\w+))?$/.exec(text) ?? [];
     const major = BASE_IMAGE.exec(image)?.[1] ?? fail('unknown base image');
-    stages.push(createStage(name, major));
+    if (!process.version.startsWith(`v${major}.`)) fail(`run this stage with Node.js ${major}`);
+    stages.push(createStage(name));
   },
   WORKDIR(stage, text) {
     stage.workdir = resolve(stage.workdir, onlyWord(text));
@@ -145,12 +146,12 @@ const CHECKS = {
   },
 };
 
-function createStage(name, major) {
+function createStage(name) {
   const root = fs.mkdtempSync(join(scratch, 'stage.'));
   const bin = join(root, 'usr/local/bin');
   for (const path of [bin, join(root, 'root'), join(root, 'tmp')])
     fs.mkdirSync(path, { recursive: true });
-  const node = fs.realpathSync(join(work, 'nodes', major, 'node'));
+  const node = process.execPath;
   fs.symlinkSync(node, join(bin, 'node'));
   // Like the base image, use the npm that is bundled with this Node.js, if there is one.
   for (const tool of NPM_TOOLS) fs.symlinkSync(which(tool, dirname(node)), join(bin, tool));

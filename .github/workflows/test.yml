@@ -11,22 +11,15 @@ permissions:
 
 jobs:
   test:
-    name: Node.js ${{ matrix.node }}
     runs-on: ubuntu-24.04
     timeout-minutes: 20
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [20, 24]
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
-          # An older patch release in the runner's cache may not satisfy `engines`.
-          check-latest: true
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npm run check

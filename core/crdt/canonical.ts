@@ -127,7 +127,7 @@ export function estimateSize(json: Json): number {
 function measure(value: unknown, remaining: number, depth: number): number {
   if (value === null || typeof value === 'boolean') return remaining - 1;
   if (typeof value === 'number') return Number.isFinite(value) ? remaining - 1 : -1;
-  if (typeof value === 'string') return isWellFormed(value) ? remaining - 1 - value.length : -1;
+  if (typeof value === 'string') return value.isWellFormed() ? remaining - 1 - value.length : -1;
   if (typeof value !== 'object' || depth === 0) return -1;
   let left = remaining - 1;
   if (Array.isArray(value)) {
@@ -138,13 +138,8 @@ function measure(value: unknown, remaining: number, depth: number): number {
   if (prototype !== Object.prototype && prototype !== null) return -1;
   // A plain object inherits no enumerable members.
   for (const name in value) {
-    if (left < 0 || name === '__proto__' || !isWellFormed(name)) return -1;
+    if (left < 0 || name === '__proto__' || !name.isWellFormed()) return -1;
     left = measure((value as { [member: string]: unknown })[name], left - name.length, depth - 1);
   }
   return left;
-}
-
-/** True if the string has no lone surrogates, which UTF-8 cannot encode. */
-export function isWellFormed(text: string): boolean {
-  return !/\p{Surrogate}/u.test(text);
 }

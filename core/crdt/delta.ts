@@ -4,7 +4,6 @@
 // never sees a malformed value.
 
 import type { Json } from '../lib/json.ts';
-import { isWellFormed } from './canonical.ts';
 import { isSumText } from './digest.ts';
 import type { Dot, Origin, RecordKey, StoredRecord } from './record.ts';
 import { isKindName, type Schema } from './schema.ts';
@@ -323,7 +322,7 @@ export function cursorFromJson(json: unknown): Cursor | undefined {
 }
 
 function readShort(json: unknown): string {
-  if (typeof json !== 'string' || json.length > 80 || !isWellFormed(json)) throw new Malformed();
+  if (typeof json !== 'string' || json.length > 80 || !json.isWellFormed()) throw new Malformed();
   return json;
 }
 

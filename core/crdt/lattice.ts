@@ -168,7 +168,7 @@ function compareLease(a: Lease, b: Lease): number {
 /** The union, cut to its smallest members. A member that is cut can be in no later join either. */
 export function boundedUnion(a: readonly string[], b: readonly string[]): readonly string[] {
   const union: string[] = [];
-  for (let i = 0, k = 0; (i < a.length || k < b.length) && union.length < MAX_SET_MEMBERS; ) {
+  for (let i = 0, k = 0; (i < a.length || k < b.length) && union.length < MAX_SET_MEMBERS;) {
     const order = i === a.length ? 1 : k === b.length ? -1 : compareText(a[i]!, b[k]!);
     union.push(order <= 0 ? a[i]! : b[k]!);
     if (order <= 0) i++;

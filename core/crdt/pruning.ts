@@ -65,7 +65,9 @@ export function isPruning({ pruning }: State): boolean {
 }
 
 /** The state after these records are stored. It is a new object if there may be more to delete. */
-export function pruningAfter({ schema, pruning }: State, records: readonly Draft[]): Pruning {
+export function pruningAfter(state: State, records: readonly Draft[]): Pruning {
+  const { schema } = state;
+  let { pruning } = state;
   for (const record of records) {
     const { kind, id } = record;
     if (kind === WATERMARK_KEY.kind && id === WATERMARK_KEY.id && schema.kind(kind)) {

@@ -63,7 +63,7 @@ export function differingKeys(
   const keys = new Map<string, RecordKey>();
   const pending = [...cells.keys()];
   // Each entry empties a cell that then stays empty, unless the peer's sketch is inconsistent.
-  for (let found = 0; pending.length > 0 && found < cells.length; ) {
+  for (let found = 0; pending.length > 0 && found < cells.length;) {
     const cell = cells[pending.pop()!]!;
     if (cell === 0n) continue;
     const identity = cell >> 32n;

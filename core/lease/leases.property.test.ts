@@ -85,7 +85,7 @@ class World {
 
   /** Delivers messages and takes over on cue. With `isRenewing`, holders keep their leases. */
   pass(ms: number, isRenewing = false): void {
-    for (const endMs = this.#realMs + ms; this.#realMs < endMs; ) {
+    for (const endMs = this.#realMs + ms; this.#realMs < endMs;) {
       this.#realMs += Math.min(TICK_MS, endMs - this.#realMs);
       const due = this.#messages.filter(({ dueMs }) => dueMs <= this.#realMs);
       this.#messages = this.#messages.filter(({ dueMs }) => dueMs > this.#realMs);

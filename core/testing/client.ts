@@ -1,8 +1,7 @@
 // An ACME client for tests of the core: signs requests with real keys and sends them through a
 // Rig. Invariant: what it sends is well-formed unless a test asks otherwise.
 
-import { createHmac, type KeyObject, sign } from 'node:crypto';
-import { newKeyPair } from '../../io/pki/crypto/key-pair.ts';
+import { createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { accountIdsFor } from '../features/acme/accounts/key-holder.ts';
 import type { ChallengeType } from '../features/acme/contract/validation.ts';
 import { toBase64Url, toUtf8 } from '../lib/bytes.ts';
@@ -39,7 +38,7 @@ export interface RequestOverrides {
  */
 function accountKey(isDashed: boolean) {
   for (let tries = 0; tries < 5_000; tries++) {
-    const { privateKey, publicKey } = newKeyPair('ec', { namedCurve: 'P-256' });
+    const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const jwk = publicKey.export({ format: 'jwk' }) as JsonBody;
     const key = PRIMITIVES.readKey(jwk);
     if (!key.ok) throw new Error(key.reason);

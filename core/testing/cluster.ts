@@ -173,7 +173,7 @@ export class Cluster {
 
   /** Delivers messages until there are none. */
   deliver(): void {
-    for (let isBusy = true; isBusy; ) {
+    for (let isBusy = true; isBusy;) {
       isBusy = false;
       for (const [name, rig] of this.rigs) {
         for (const message of rig.outbox.splice(0)) {

@@ -114,7 +114,7 @@ export async function* chunksOf(
   if (!(await calls.stat(file)).isFile) throw new Error('it is not a regular file');
   const fd = await calls.open(file, 'r');
   try {
-    for (let left = maxBytes; left > 0; ) {
+    for (let left = maxBytes; left > 0;) {
       const chunk = await calls.read(fd, Math.min(left, CHUNK_BYTES));
       if (chunk.length === 0) return;
       left -= chunk.length;

@@ -91,7 +91,7 @@ export function stopListening(server: Server): void {
 
 /**
  * Closes the connections that have sent nothing since their last response. `closeIdleConnections`
- * also drops a response that is still being flushed and, on Node.js 26, a client that has just connected.
+ * also drops a response that is still being flushed and a client that has just connected.
  */
 export function closeIdle(server: Server): void {
   server.emit(CLOSE_IDLE);
@@ -149,12 +149,7 @@ function follow(server: Server): void {
     const connection: Connection = { socket, replies: [], answeredBytes: 0 };
     bySocket.set(socket, connection);
     const ticket = open.add(connection);
-    socket.once('close', () => {
-      open.take(ticket);
-      // Node.js 20 never closes a pipelined response whose connection ends before its turn.
-      const queued = connection.replies.filter((each) => each.socket === null && !each.destroyed);
-      for (const reply of queued) reply.destroy().emit('close');
-    });
+    socket.once('close', () => open.take(ticket));
     return connection;
   };
   server.prependListener('request', ({ socket }, reply: ServerResponse) => {

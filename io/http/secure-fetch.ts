@@ -34,6 +34,9 @@ async function readResponse(message: IncomingMessage): Promise<Response> {
     if (bytes > MAX_RESPONSE_BYTES) throw new Error('its response is larger than 1 MiB');
     chunks.push(chunk);
   }
-  const headers = Object.entries(message.headers).map(([name, value]) => [name, String(value)]);
+  const headers = Object.entries(message.headers).map(([name, value]): [string, string] => [
+    name,
+    String(value),
+  ]);
   return new Response(Buffer.concat(chunks), { status: message.statusCode!, headers });
 }

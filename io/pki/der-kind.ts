@@ -65,7 +65,7 @@ export function splitDerValues(bytes: Uint8Array): readonly Uint8Array[] {
     const reader = new DerReader(bytes, 'it');
     const values: Uint8Array[] = [];
     let offset = 0;
-    for (let others = 0; !reader.done && others < MAX_OTHER_VALUES; ) {
+    for (let others = 0; !reader.done && others < MAX_OTHER_VALUES;) {
       const value = reader.any('it').bytes;
       values.push(value);
       offset += value.length;

@@ -150,7 +150,7 @@ export function readObjectIdentifier(value: DerValue, what: string): string {
     throw new DerError(`${what} has an object identifier longer than ${MAX_OID_BYTES} bytes`);
   }
   let text = '';
-  for (let start = 0; start < content.length; ) {
+  for (let start = 0; start < content.length;) {
     if (content[start] === 0x80) throw new DerError(`${what} is a padded object identifier`);
     let last = start;
     while (content[last]! >= 0x80) last++;

@@ -176,7 +176,7 @@ class RestrictedOperator {
   constructor(twins: Twins, headers: Loose, secrets: readonly string[]) {
     this.#twins = twins;
     this.#headers = headers;
-    this.#traces = new RegExp(secrets.map((each) => each.replace(/\W/g, '\\$&')).join('|'), 'g');
+    this.#traces = new RegExp(secrets.map((each) => RegExp.escape(each)).join('|'), 'g');
   }
 
   /** Sends a request to both nodes at the same instant, and compares the responses. */

@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { afterCursor, groupBy, oneOf, paddedChunks, pageOf, skipEmptyPages } from './find.ts';
+import { afterCursor, oneOf, paddedChunks, pageOf, skipEmptyPages } from './find.ts';
 
 const ids = (length: number): string[] => Array.from({ length }, (_, index) => `id${index}`);
 
@@ -47,11 +47,6 @@ test('a list is padded to one of a few lengths, and keeps its values', () => {
       [chunks, ids(count)],
     );
   }
-});
-
-test('a group has all values with its key, in order', () => {
-  const groups = groupBy(['a1', 'b1', 'a2'], (value) => value[0]!);
-  assert.equal(Object.fromEntries(groups), { a: ['a1', 'a2'], b: ['b1'] });
 });
 
 test.run();

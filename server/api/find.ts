@@ -140,16 +140,6 @@ export async function loadRecords(
   return found;
 }
 
-export function groupBy<T>(values: Iterable<T>, keyOf: (value: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const value of values) {
-    const key = keyOf(value);
-    if (groups.has(key)) groups.get(key)!.push(value);
-    else groups.set(key, [value]);
-  }
-  return groups;
-}
-
 /** Splits a list into chunks of equal length, padded with empty strings, which match nothing. */
 export function paddedChunks(texts: readonly string[]): readonly (readonly string[])[] {
   const parts: string[][] = [];

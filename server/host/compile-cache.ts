@@ -5,15 +5,10 @@
 // This file runs unbundled, where an `import` would load all of a module's lazy parts.
 const { lstatSync, mkdirSync, statSync } = process.getBuiltinModule('node:fs');
 const { join } = process.getBuiltinModule('node:path');
-
-/** Added to `node:module` in Node.js 22.8. */
-interface CompileCacheApi {
-  readonly enableCompileCache?: (directory: string) => unknown;
-}
+const { enableCompileCache } = process.getBuiltinModule('node:module');
 
 export function useCompileCache(programDirectory: string): void {
-  const { enableCompileCache } = process.getBuiltinModule('node:module') as CompileCacheApi;
-  if (enableCompileCache === undefined || 'NODE_DISABLE_COMPILE_CACHE' in process.env) return;
+  if ('NODE_DISABLE_COMPILE_CACHE' in process.env) return;
   const directory = privateCacheDirectory(programDirectory, process.geteuid?.());
   if (directory !== undefined) enableCompileCache(directory);
 }

@@ -12,7 +12,7 @@ export async function* scanRecords(
   prefix = '',
 ): AsyncGenerator<StoredRecord> {
   const limit = LIMITS.selectionPage;
-  for (let afterId = prefix; ; ) {
+  for (let afterId = prefix; ;) {
     const page = await store.select({ kind, afterId, limit });
     const matching = page.filter(({ id }) => id.startsWith(prefix));
     yield* matching;

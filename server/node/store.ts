@@ -45,7 +45,7 @@ export function databaseLocation(config: DatabaseConfig): string {
  */
 export async function awaitStore(schema: Schema, config: DatabaseConfig, log: Log): Promise<Store> {
   const beganMs = performance.now();
-  for (let loggedMs = -REMIND_MS; ; ) {
+  for (let loggedMs = -REMIND_MS; ;) {
     try {
       return await requireComplete(await openWithNotice(schema, config, log), config);
     } catch (error) {

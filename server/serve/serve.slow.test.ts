@@ -17,7 +17,7 @@ import { until } from '../../tools/rig/until.ts';
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 
-// Node.js 24 warns on stderr if both are set, and the test runner sets one of them.
+// Node.js warns on stderr if both are set, and the test runner sets one of them.
 delete process.env['FORCE_COLOR'];
 /** Only catches a hang: startup takes seconds on a busy machine. */
 const LIMIT_MS = 60_000;

@@ -75,7 +75,7 @@ export function shrunkText(
 }
 
 function repeatPasses(search: Search): void {
-  for (let before = -1; before !== sizeOf(search) && !search.isOver; ) {
+  for (let before = -1; before !== sizeOf(search) && !search.isOver;) {
     before = sizeOf(search);
     for (const pass of PASSES) pass(search);
   }

@@ -1,7 +1,7 @@
 // Formats the results of the cluster benchmark. Pure.
 
 import type { LoadResult } from '../load/load.ts';
-import { figure, groupBy, median, percentile, table } from './report.ts';
+import { figure, median, percentile, table } from './report.ts';
 
 export interface ClusterPart {
   readonly name:
@@ -63,7 +63,7 @@ export interface ClusterSummary {
 
 /** Medians over the rounds and the peak memory, per kind of part. */
 export function summarizeCluster(parts: readonly ClusterPart[]): readonly ClusterSummary[] {
-  return groupBy(parts, ({ name }) => name).map((group) => {
+  return Map.groupBy(parts, ({ name }) => name).map((group) => {
     const middle = (read: (part: ClusterPart) => number): number => median(group.map(read));
     const count = ({ result }: ClusterPart): number => result.latenciesMs.length;
     const { name, nodes } = group[0]!;

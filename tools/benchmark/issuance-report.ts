@@ -5,7 +5,7 @@ import type { Budget } from '../load/load.ts';
 import type { Measured } from './measure.ts';
 import type { Incident } from './participant.ts';
 import type { PendingCost } from './pending.ts';
-import { figure, groupBy, mebibytes, median, table } from './report.ts';
+import { figure, mebibytes, median, table } from './report.ts';
 
 export interface IssuanceResult {
   /** The options that the report shows. The JSON output has all of them. */
@@ -46,7 +46,7 @@ const NOISY_PERCENT = 10;
 
 /** Medians over the rounds, per load and server, in the order of their first appearance. */
 export function summarize(parts: readonly Measured[]): readonly Summary[] {
-  return groupBy(parts, (part) => `${part.load}\n${part.server}`).map(summaryOf);
+  return Map.groupBy(parts, (part) => `${part.load}\n${part.server}`).map(summaryOf);
 }
 
 /**
@@ -160,7 +160,7 @@ function pendingTable({ pending }: IssuanceResult): string {
     'CPU ms first',
     'CPU ms last',
   ];
-  const groups = groupBy(pending, (cost) => cost.server);
+  const groups = Map.groupBy(pending, (cost) => cost.server);
   const rows = groups.map((costs) => [
     `${costs[0]!.orders} pending`,
     costs[0]!.server,

@@ -90,7 +90,7 @@ async function runRepair(
 /** Much faster than a join. Without its node keys, the copy starts as a new node. */
 function copyData(from: AkamuProcess, to: AkamuProcess): void {
   to.copyCa(from.caDirectory);
-  // Closing the file in this process would drop the locks of a connection that libsql still holds.
+  // Closing the file in this process would drop the locks of any connection that it holds.
   execFileSync('cp', [from.databaseFile, to.databaseFile]);
   countRows(to, "DELETE FROM meta WHERE key LIKE 'node-key/%' RETURNING 1");
 }

@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { figure, groupBy, mebibytes, median, percentile, table } from './report.ts';
+import { figure, mebibytes, median, percentile, table } from './report.ts';
 
 test('an empty sample has no median or percentile', () => {
   assert.ok(Number.isNaN(median([])));
@@ -46,7 +46,7 @@ test('figures have about three significant digits', () => {
 });
 
 test('groups keep the order in which their keys appeared', () => {
-  const groups = groupBy(['b1', 'a1', 'b2'], (text) => text.slice(0, 1));
+  const groups = Map.groupBy(['b1', 'a1', 'b2'], (text) => text.slice(0, 1));
   assert.equal(groups, [['b1', 'b2'], ['a1']]);
 });
 

@@ -74,7 +74,7 @@ export const RULES: readonly Rule[] = [
       'tools/release/',
       'tools/rig/',
     ],
-    stages: ['open-all', 'rolling', 'rolling-24'],
+    stages: ['open-all', 'rolling'],
   },
   { paths: ['server/', 'io/metrics', 'tools/release/'], stages: ['interface-all'] },
   {
@@ -241,18 +241,6 @@ export const RULES: readonly Rule[] = [
     ],
     stages: ['first'],
   },
-  {
-    paths: [
-      'package',
-      'io/',
-      'server/http/',
-      'server/features/own-tls/',
-      'server/features/acme/validate/',
-      '.ci/stages/version-tests',
-      '.ci/lib/version-dependent',
-    ],
-    stages: ['test-24', 'slow-host'],
-  },
   { paths: ['io/pki/', 'tools/rig/openssl', '.ci/stages/openssl'], stages: ['openssl'] },
   {
     paths: [
@@ -265,7 +253,7 @@ export const RULES: readonly Rule[] = [
       '.ci/stages/packed',
       '.ci/stages/image',
       '.ci/lib/certificate',
-      '.ci/stages/nodes',
+      '.ci/stages/oldest-node',
     ],
     stages: ['packed', 'image'],
   },

@@ -1,5 +1,4 @@
 // Finds the sites of a source file at which a mutant can be planted, and puts a switch on each.
-// Stryker's instrumenter does the same, but needs Node.js 22.
 
 import { parse } from '@babel/parser';
 import { type BinaryExpression, type Node, traverse } from '@babel/types';

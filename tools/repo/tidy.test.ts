@@ -97,18 +97,6 @@ test('shipped code does not import tests or their tools', () => {
   assert.equal(found, []);
 });
 
-test('a key that may be asked for its JWK or its details comes from io/pki/crypto/key-pair.ts', () => {
-  // Node.js 20 can hang otherwise; the header there says why.
-  const found = SOURCES.filter(({ text }) => {
-    const readsDetails = /\.export\(\{\s*format: 'jwk'|\.asymmetricKeyDetails/.test(text);
-    return readsDetails && /\bgenerateKeyPair(?:Sync)?\(/.test(text);
-  });
-  assert.equal(
-    found.map(({ path }) => path),
-    [],
-  );
-});
-
 test('files are nouns in kebab-case, with a header that says what they are', () => {
   const found = SOURCES.flatMap(({ path, text, isTest }) => {
     const name = basename(path).replace(/\.(?:test|fuzz\.test|contract)?\.?ts$/, '');

@@ -1,13 +1,12 @@
 // An OIDC provider that sends whatever a test tells it to, even what a real one never would.
 // It has no login page: the authorization endpoint returns the callback's parameters as JSON.
 
-import { sign } from 'node:crypto';
+import { generateKeyPairSync, sign } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { listen } from '../../io/http/listen.ts';
-import { newKeyPair } from '../../io/pki/crypto/key-pair.ts';
 
-const newSigningKey = () => newKeyPair('ec', { namedCurve: 'P-256' });
+const newSigningKey = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
 
 export interface Faults {
   readonly metadata?: object;

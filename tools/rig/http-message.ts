@@ -80,7 +80,7 @@ interface Body {
 
 function readChunks(received: string, start: number): Body | undefined {
   let text = '';
-  for (let at = start; ; ) {
+  for (let at = start; ;) {
     const lineEnd = received.indexOf('\r\n', at);
     if (lineEnd < 0) return undefined;
     const size = Number.parseInt(received.slice(at, lineEnd), 16);

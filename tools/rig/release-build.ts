@@ -22,18 +22,6 @@ export type ReleaseSource = Release | string;
 const CHECKOUT = new URL('../../../', import.meta.url);
 const SERVER_CODE = /^(?:core|io|server)\/.*\.ts$/;
 
-/**
- * Stands in for better-sqlite3, which release 0.1 imports unconditionally. The version that we
- * depend on crashes Node.js 20, so this shim must shadow it. Later releases choose their own driver.
- */
-const SQLITE = `import Database from 'libsql';
-const { prototype } = new Database(':memory:').prepare('SELECT 1').constructor;
-prototype.pluck = function () {
-  return { get: (...values) => this.raw().get(...values)?.[0] };
-};
-export default Database;
-`;
-
 /** Reads the value of `--from`. Throws unless it names a file or a release. */
 export function releaseSource(name: string): ReleaseSource {
   return existsSync(name) ? name : releaseNamed(name);
@@ -47,11 +35,6 @@ export async function installRelease(source: ReleaseSource, parent: string): Pro
     execFileSync('tar', ['-xzf', source, '-C', directory]);
     linkDependencies(directory);
   } else await build(source, directory);
-  if (!existsSync(join(directory, 'dist/io/store/sql/sqlite-driver.js'))) {
-    const sqlite = join(directory, 'dist/node_modules/better-sqlite3');
-    write(join(sqlite, 'package.json'), '{ "type": "module", "exports": "./index.js" }');
-    write(join(sqlite, 'index.js'), SQLITE);
-  }
   return join(directory, 'dist/server/main.js');
 }
 

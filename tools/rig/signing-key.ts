@@ -1,9 +1,14 @@
 // An ACME client's P-256 key, for accounts (JWS, RFC 7515) and for certificates (CSR).
 // Invariant: JWS signatures are raw r‖s (RFC 7518 §3.4), those in a CSR are DER.
 
-import { createHash, createPublicKey, type KeyObject, sign } from 'node:crypto';
+import {
+  createHash,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  sign,
+} from 'node:crypto';
 import type { Identifier } from '../../core/lib/names/identifier.ts';
-import { newKeyPair } from '../../io/pki/crypto/key-pair.ts';
 import { type CsrContent, makeCsr } from '../../io/pki/x509/make-csr.ts';
 import { readPublicKey } from '../../io/pki/x509/public-key.ts';
 import { signatureAlgorithmOf } from '../../io/pki/x509/signature-algorithm.ts';
@@ -22,7 +27,7 @@ export class SigningKey {
   constructor(existing?: KeyObject) {
     const { privateKey, publicKey } = existing
       ? { privateKey: existing, publicKey: createPublicKey(existing) }
-      : newKeyPair('ec', { namedCurve: 'P-256' });
+      : generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const { x = '', y = '' } = publicKey.export({ format: 'jwk' });
     this.jwk = { crv: 'P-256', kty: 'EC', x, y };
     this.thumbprint = createHash('sha256').update(JSON.stringify(this.jwk)).digest('base64url');

@@ -1,11 +1,10 @@
 // A minimal issuer of workload tokens, and the settings that make a node accept an issuer's tokens.
 // Invariant: like GitHub, GitLab and Kubernetes, it signs with RS256. It serves its key on loopback.
 
-import { sign } from 'node:crypto';
+import { generateKeyPairSync, sign } from 'node:crypto';
 import { createServer } from 'node:http';
 import { stringify } from 'smol-toml';
 import { listen } from '../../io/http/listen.ts';
-import { newKeyPair } from '../../io/pki/crypto/key-pair.ts';
 import { encodeJson } from './signing-key.ts';
 
 export interface TokenIssuer {
@@ -32,7 +31,7 @@ export async function startTokenIssuer(
   domain: string,
   { port = 0, url }: { readonly port?: number; readonly url?: string } = {},
 ): Promise<TokenIssuer> {
-  const { privateKey, publicKey } = newKeyPair('rsa', { modulusLength: 2048 });
+  const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const header = { alg: 'RS256', kid: 'only' };
   const keys = JSON.stringify({ keys: [{ ...publicKey.export({ format: 'jwk' }), ...header }] });
   const server = createServer((_, response) => response.end(keys));

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { isWellFormed, sameJson } from '../../../core/crdt/canonical.ts';
+import { sameJson } from '../../../core/crdt/canonical.ts';
 import { fromHex, toHex } from '../../../core/lib/bytes.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { decode, encode } from './cbor.ts';
@@ -12,7 +12,7 @@ const number = fc.oneof(
   fc.nat(300),
   fc.double({ noNaN: true, noDefaultInfinity: true }),
 );
-const text = fc.string({ unit: 'binary' }).filter(isWellFormed);
+const text = fc.string({ unit: 'binary' }).filter((each) => each.isWellFormed());
 const { json } = fc.letrec<{ json: Json }>((tie) => ({
   json: fc.oneof(
     { maxDepth: 4 },

@@ -1,7 +1,7 @@
 // The worker thread that seals and opens messages, one task at a time and in order. Compressing a
-// delta takes a millisecond or two, as does ML-KEM where Node lacks native support, and ACME
-// requests should not wait for either. Content crosses threads as JSON text, which is cheaper for
-// the main thread than a structured clone and is already the wire format.
+// delta takes a millisecond or two, and ACME requests should not wait for that. Content crosses
+// threads as JSON text, which is cheaper for the main thread than a structured clone and is already
+// the wire format.
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { ChannelRefusal } from '../../../core/channel/refusal.ts';

@@ -5,7 +5,6 @@ import { verify, X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { FastSession } from '../../../core/channel/sessions.ts';
-import { nodeKem } from '../../pki/crypto/ml-kem.ts';
 import { clusterKey } from '../identity/cluster-key.ts';
 import { ClusterSecret } from '../identity/cluster-secret.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
@@ -202,10 +201,8 @@ function respond(session: FastSession, request: Uint8Array): Uint8Array {
   return sealFastAnswer(due, RESPONSE);
 }
 
-/** Where Node.js has no ML-KEM, the second implementation starts from the recorded key. */
 function sharedKeyOf({ testKemSharedKey }: KemVector, ciphertext: Buffer): Buffer {
-  if (nodeKem)
-    assert.is(b64(ref.decapsulate(unb64(bob.testKemSeed), ciphertext)), testKemSharedKey);
+  assert.is(b64(ref.decapsulate(unb64(bob.testKemSeed), ciphertext)), testKemSharedKey);
   return unb64(testKemSharedKey);
 }
 

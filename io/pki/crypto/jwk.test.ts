@@ -1,22 +1,21 @@
-import { createPublicKey } from 'node:crypto';
+import { createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readJwk } from './jwk.ts';
-import { newKeyPair } from './key-pair.ts';
 
 type Members = { readonly [name: string]: unknown };
 
 const ec = (namedCurve: string): Members =>
-  newKeyPair('ec', { namedCurve }).publicKey.export({ format: 'jwk' }) as Members;
+  generateKeyPairSync('ec', { namedCurve }).publicKey.export({ format: 'jwk' }) as Members;
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url');
 
 const P256 = ec('P-256');
-const RSA = newKeyPair('rsa', { modulusLength: 2048 }).publicKey.export({
+const RSA = generateKeyPairSync('rsa', { modulusLength: 2048 }).publicKey.export({
   format: 'jwk',
 }) as Members;
-const ED25519 = newKeyPair('ed25519').publicKey.export({ format: 'jwk' }) as Members;
+const ED25519 = generateKeyPairSync('ed25519').publicKey.export({ format: 'jwk' }) as Members;
 const AKP: Members = {
   kty: 'AKP',
   alg: 'ML-DSA-44',

@@ -1,17 +1,12 @@
-// Node.js and noble agree on every ML-DSA signature, if this Node.js supports ML-DSA.
+// Node.js and noble agree on every ML-DSA signature.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import {
-  ML_DSA,
-  type MlDsaKind,
-  signMlDsa,
-  verifyByNoble,
-  verifyByNode,
-  verifyMlDsa,
-} from './ml-dsa.ts';
+import { ML_DSA, type MlDsaKind, signMlDsa, verifyMlDsa } from './ml-dsa.ts';
 
-const VERIFIERS = [verifyMlDsa, verifyByNoble, verifyByNode ?? verifyByNoble];
+const verifyByNoble: typeof verifyMlDsa = (kind, publicKey, data, signature) =>
+  ML_DSA[kind].verify(signature, data, publicKey);
+const VERIFIERS = [verifyMlDsa, verifyByNoble];
 const DATA = new TextEncoder().encode('hello');
 
 for (const kind of Object.keys(ML_DSA) as MlDsaKind[]) {

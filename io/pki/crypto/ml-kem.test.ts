@@ -1,10 +1,11 @@
-// The ML-KEM of Node.js and of noble interoperate. Each test covers every available pairing.
+// The ML-KEM of Node.js and of noble interoperate. Peers of earlier releases may use noble's.
 
+import { ml_kem768 } from '@noble/post-quantum/ml-kem.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Kem, mlKem768, nobleKem, nodeKem } from './ml-kem.ts';
+import { type Kem, mlKem768 } from './ml-kem.ts';
 
-const KEMS: readonly Kem[] = nodeKem === undefined ? [nobleKem] : [nobleKem, nodeKem];
+const KEMS: readonly Kem[] = [ml_kem768, mlKem768];
 const PAIRS = KEMS.flatMap((ours) => KEMS.map((theirs) => [ours, theirs] as const));
 const SEEDS = [0, 7, 255].map((byte) => new Uint8Array(64).fill(byte));
 

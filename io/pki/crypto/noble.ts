@@ -1,5 +1,4 @@
 // The @noble packages, loaded on first use: they are slow to load, and most commands need none.
-// `require` loads ES modules synchronously in every supported version of Node.js.
 
 import { createRequire } from 'node:module';
 
@@ -7,7 +6,6 @@ interface Modules {
   readonly 'curves/ed25519': typeof import('@noble/curves/ed25519.js');
   readonly 'curves/nist': typeof import('@noble/curves/nist.js');
   readonly 'post-quantum/ml-dsa': typeof import('@noble/post-quantum/ml-dsa.js');
-  readonly 'post-quantum/ml-kem': typeof import('@noble/post-quantum/ml-kem.js');
 }
 
 const require = createRequire(import.meta.url);

@@ -1,10 +1,9 @@
-import { type KeyObject, sign } from 'node:crypto';
+import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseOuter, parsePayload, verifyJws } from '../../../core/features/acme/web/jws.ts';
 import { Problem, problem } from '../../../core/features/acme/web/problem.ts';
 import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
-import { newKeyPair } from './key-pair.ts';
 import { createPrimitives } from './primitives.ts';
 
 const primitives = createPrimitives({
@@ -21,9 +20,9 @@ interface Signer {
 }
 
 function signers(): Signer[] {
-  const ec = newKeyPair('ec', { namedCurve: 'P-256' });
-  const rsa = newKeyPair('rsa', { modulusLength: 2048 });
-  const ed = newKeyPair('ed25519');
+  const ec = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  const ed = generateKeyPairSync('ed25519');
   const jwkOf = (key: KeyObject): Jwk => key.export({ format: 'jwk' }) as unknown as Jwk;
   const raw = { key: ec.privateKey, dsaEncoding: 'ieee-p1363' } as const;
   return [

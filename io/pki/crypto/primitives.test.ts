@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { createHash, generateKeyPairSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { p256, p384, p521 } from '@noble/curves/nist.js';
 import { ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
@@ -6,7 +6,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fromHex, toHex } from '../../../core/lib/bytes.ts';
 import type { KeyInfo } from '../../../core/lib/primitives.ts';
-import { newKeyPair } from './key-pair.ts';
 import { createPrimitives, type X509Functions } from './primitives.ts';
 
 interface ThumbprintVector {
@@ -109,7 +108,7 @@ test("a key that fails the product's key check is rejected with that reason", ()
       return seen.length === 1 ? { ok: true, value: 0 } : { ok: false, reason: 'it is known' };
     },
   });
-  const jwk = newKeyPair('ec', { namedCurve: 'P-256' }).publicKey.export({
+  const jwk = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({
     format: 'jwk',
   });
   const first = judged.readKey(jwk);
@@ -146,7 +145,7 @@ test('RFC 9964 §6: the all-zero seeds of ML-DSA-65 and ML-DSA-87 have the publi
 });
 
 test('RFC 7638 §3: member order and extra members affect neither the thumbprint nor the stored key', () => {
-  const jwk = newKeyPair('ec', { namedCurve: 'P-384' }).publicKey.export({
+  const jwk = generateKeyPairSync('ec', { namedCurve: 'P-384' }).publicKey.export({
     format: 'jwk',
   }) as { [name: string]: string };
   const decorated = {
@@ -165,9 +164,9 @@ test('RFC 7638 §3: member order and extra members affect neither the thumbprint
 
 test('the SPKI hash is SHA-256 over what OpenSSL exports', () => {
   const pairs = [
-    newKeyPair('ec', { namedCurve: 'P-521' }),
-    newKeyPair('rsa', { modulusLength: 2048 }),
-    newKeyPair('ed25519'),
+    generateKeyPairSync('ec', { namedCurve: 'P-521' }),
+    generateKeyPairSync('rsa', { modulusLength: 2048 }),
+    generateKeyPairSync('ed25519'),
   ];
   for (const { publicKey } of pairs) {
     const spki = publicKey.export({ format: 'der', type: 'spki' });

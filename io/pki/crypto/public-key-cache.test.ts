@@ -1,11 +1,11 @@
+import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
-import { newKeyPair } from './key-pair.ts';
 import { PublicKeyCache } from './public-key-cache.ts';
 
 function makeJwk(): Jwk {
-  const { publicKey } = newKeyPair('ec', { namedCurve: 'P-256' });
+  const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   return publicKey.export({ format: 'jwk' }) as unknown as Jwk;
 }
 
@@ -23,7 +23,7 @@ test('keys that differ in one member are different keys', () => {
   const [a, b] = [makeJwk(), makeJwk()];
   assert.is.not(cache.get(a), cache.get(b));
   assert.is(cache.get({ ...a, y: b['y']! }), undefined);
-  const { publicKey } = newKeyPair('rsa', { modulusLength: 2048 });
+  const { publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const rsa = publicKey.export({ format: 'jwk' }) as unknown as Jwk;
   assert.is.not(cache.get(rsa), cache.get({ ...rsa, e: 'AQAD' }));
 });

@@ -1,4 +1,4 @@
-import { constants, createHmac, type KeyObject, sign } from 'node:crypto';
+import { constants, createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { p256, p384, p521 } from '@noble/curves/nist.js';
@@ -6,7 +6,6 @@ import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type Jwk, SIGNATURE_ALGORITHM_NAMES } from '../../../core/lib/jws-algorithm.ts';
-import { newKeyPair } from './key-pair.ts';
 import { PublicKeyCache } from './public-key-cache.ts';
 import { verifySignature } from './signature.ts';
 
@@ -68,7 +67,7 @@ for (const { source, alg, jwk, signingInput, signature } of vectors) {
 }
 
 for (const { alg, namedCurve, hash, size, order } of CURVES) {
-  const { publicKey, privateKey } = newKeyPair('ec', { namedCurve });
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve });
   const jwk = jwkOf(publicKey);
   const raw = sign(hash, Buffer.from(MESSAGE), { key: privateKey, dsaEncoding: 'ieee-p1363' });
   const [r, s] = [raw.subarray(0, size), raw.subarray(size)];
@@ -107,13 +106,13 @@ for (const { alg, namedCurve, hash, size, order } of CURVES) {
 }
 
 test('RFC 8725 §3.1: an EC signature in DER does not verify under the name of an RSA algorithm', () => {
-  const { publicKey, privateKey } = newKeyPair('ec', { namedCurve: 'P-256' });
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const der = sign('sha256', Buffer.from(MESSAGE), privateKey);
   for (const alg of ['RS256', 'PS256']) assert.not(verifies(alg, jwkOf(publicKey), der));
 });
 
 test('a signature by another key does not verify', () => {
-  const [mine, other] = [1, 2].map(() => newKeyPair('ec', { namedCurve: 'P-256' }));
+  const [mine, other] = [1, 2].map(() => generateKeyPairSync('ec', { namedCurve: 'P-256' }));
   const options = { key: other!.privateKey, dsaEncoding: 'ieee-p1363' } as const;
   const signature = sign('sha256', Buffer.from(MESSAGE), options);
   assert.ok(verifies('ES256', jwkOf(other!.publicKey), signature));
@@ -121,7 +120,7 @@ test('a signature by another key does not verify', () => {
 });
 
 test('RFC 7518 §3.5: PS256 verifies only with a salt of 32 bytes, RS256 only without one', () => {
-  const { publicKey, privateKey } = newKeyPair('rsa', { modulusLength: 2048 });
+  const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const jwk = jwkOf(publicKey);
   const pss = (saltLength: number): Buffer =>
     sign('sha256', Buffer.from(MESSAGE), {
@@ -139,7 +138,7 @@ test('RFC 7518 §3.5: PS256 verifies only with a salt of 32 bytes, RS256 only wi
 });
 
 test('RFC 8017 §8: RSA signatures of another length, zero, one or above the modulus fail', () => {
-  const { publicKey, privateKey } = newKeyPair('rsa', { modulusLength: 2048 });
+  const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const jwk = jwkOf(publicKey);
   const good = sign('sha256', Buffer.from(MESSAGE), privateKey);
   const value =
@@ -160,14 +159,14 @@ test('RFC 8017 §8: RSA signatures of another length, zero, one or above the mod
 });
 
 test('RFC 8725 §2.1: a MAC keyed with the public key is not a signature', () => {
-  const { publicKey } = newKeyPair('rsa', { modulusLength: 2048 });
+  const { publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const pem = publicKey.export({ format: 'pem', type: 'spki' });
   const mac = createHmac('sha256', pem).update(MESSAGE).digest();
   for (const alg of ['HS256', 'RS256', 'none']) assert.not(verifies(alg, jwkOf(publicKey), mac));
 });
 
 test('RFC 8032 §5.1.7: an Ed25519 signature whose s is not reduced does not verify', () => {
-  const { publicKey, privateKey } = newKeyPair('ed25519');
+  const { publicKey, privateKey } = generateKeyPairSync('ed25519');
   const signature = sign(null, Buffer.from(MESSAGE), privateKey);
   const s = BigInt(`0x${Buffer.from(signature.subarray(32)).reverse().toString('hex')}`);
   const grown = bytes(s + ed25519.Point.Fn.ORDER, 32).reverse();

@@ -3,7 +3,7 @@
 // Invariant: a private key is created sensitive and non-extractable, and nothing is overwritten.
 
 import { isUtf8 } from 'node:buffer';
-import { type JsonWebKey, randomBytes } from 'node:crypto';
+import { randomBytes, type webcrypto } from 'node:crypto';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { ExplainedError } from '../../../core/lib/explanation.ts';
 import { objectIdentifier, octetString } from '../der.ts';
@@ -91,10 +91,10 @@ export class TokenObjects {
     );
   }
 
-  import(type: KeyType, jwk: JsonWebKey): null {
+  import(type: KeyType, jwk: webcrypto.JsonWebKey): null {
     const { kty, crv } = keyKind(type);
     const [publicKey, privateKey] = this.#newPair(kty);
-    const part = (name: string): Buffer => decode(jwk[name] as string);
+    const part = (name: keyof typeof jwk): Buffer => decode(jwk[name] as string);
     const create = (...templates: readonly Template[]): null =>
       this.#addKey('import', () => templates.map((each) => this.#session.create(each)));
     if (kty === 'RSA') {

@@ -4,10 +4,10 @@
 
 import {
   createPublicKey,
-  type JsonWebKey,
   type KeyObject,
   randomBytes,
   verify,
+  type webcrypto,
   X509Certificate,
 } from 'node:crypto';
 import { equalBytes, toBase64Url } from '../../../core/lib/bytes.ts';
@@ -108,7 +108,7 @@ function fromPoint(point: Uint8Array, crv: Curve | undefined): KeyObject {
   return fromJwk({ kty: 'EC', crv, x: part(-2 * bytes, -bytes), y: part(-bytes) });
 }
 
-function fromJwk(key: JsonWebKey): KeyObject {
+function fromJwk(key: webcrypto.JsonWebKey): KeyObject {
   return createPublicKey({ key, format: 'jwk' });
 }
 

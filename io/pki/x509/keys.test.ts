@@ -3,7 +3,6 @@
 import { createPrivateKey, generateKeyPairSync, sign, verify } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { verifyByNode } from '../crypto/ml-dsa.ts';
 import { contextTag, encode, integer, octetString, sequence } from '../der.ts';
 import { fromPem, toPem } from '../pem.ts';
 import { CA_KEY_TYPES, type CaKey, generateCaKey, readCaKey } from './keys.ts';
@@ -117,11 +116,7 @@ test('RFC 9881 §C.1: the example keys round-trip exactly', () => {
 });
 
 test('an ML-DSA key that Node generated and stored signs here, and Node reads ours', () => {
-  if (verifyByNode === undefined) {
-    console.log('  (left out: this Node has no ML-DSA)');
-    return;
-  }
-  const { privateKey, publicKey } = generateKeyPairSync('ml-dsa-65' as 'ed25519');
+  const { privateKey, publicKey } = generateKeyPairSync('ml-dsa-65');
   const key = read(privateKey.export({ type: 'pkcs8', format: 'pem' }) as string);
   const message = Buffer.from('hello');
   assert.ok(verify(null, message, publicKey, key.sign(message)));

@@ -2,9 +2,15 @@
 // Invariant: the key object is created once, so signing needs no parsing. RSA, Ed25519 and ML-DSA
 // signatures are deterministic.
 
-import { createHmac, createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto';
+import {
+  createHmac,
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  sign,
+} from 'node:crypto';
 import type { Reading } from '../../../core/lib/json.ts';
-import { newKeyPair } from '../crypto/key-pair.ts';
 import { signMlDsa } from '../crypto/ml-dsa.ts';
 import { fromPem, type PemBlock, toPem } from '../pem.ts';
 import { KEY_TYPES, type KeyType } from './key-type.ts';
@@ -40,9 +46,10 @@ export type RandomBytes = (length: number) => Uint8Array;
 export function generateCaKey(type: CaKeyType, random: RandomBytes): CaKey {
   if (isMlDsa(type)) return mlDsaCaKey(mlDsaKeyOfSeed(type, random(32)));
   const [family, size] = type.split(':') as [string, string | undefined];
-  if (family === 'ec') return nodeCaKey(newKeyPair('ec', { namedCurve: size! }).privateKey);
-  if (family === 'ed25519') return nodeCaKey(newKeyPair('ed25519').privateKey);
-  return nodeCaKey(newKeyPair('rsa', { modulusLength: Number(size) }).privateKey);
+  if (family === 'ec')
+    return nodeCaKey(generateKeyPairSync('ec', { namedCurve: size! }).privateKey);
+  if (family === 'ed25519') return nodeCaKey(generateKeyPairSync('ed25519').privateKey);
+  return nodeCaKey(generateKeyPairSync('rsa', { modulusLength: Number(size) }).privateKey);
 }
 
 /** Reads the first private key in unencrypted PEM. Error reasons follow "key_file …: ". */
@@ -60,9 +67,7 @@ export function spkiOfPrivateKey(pem: string): Uint8Array | undefined {
   try {
     return createPublicKey(pem).export({ type: 'spki', format: 'der' });
   } catch {
-    // Older versions of Node.js do not know ML-DSA.
-    const key = readCaKey(pem);
-    return key.ok ? key.value.publicKey.spki : undefined;
+    return undefined;
   }
 }
 

@@ -1,13 +1,13 @@
 // The published keys themselves: each hash of the table is recomputed from its public key.
 
-import { createPublicKey, type JsonWebKey } from 'node:crypto';
+import { createPublicKey, type webcrypto } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findPublishedKey } from './known-keys.ts';
 import { mlDsaKeyOfSeed, mlDsaSpki } from './ml-dsa-key.ts';
 import { readPublicKey } from './public-key.ts';
 
-const PUBLISHED: readonly [source: string, jwk: JsonWebKey][] = [
+const PUBLISHED: readonly [source: string, jwk: webcrypto.JsonWebKey][] = [
   [
     'RFC 7515 §A.2',
     {

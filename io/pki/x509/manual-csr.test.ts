@@ -1,8 +1,7 @@
-import { sign } from 'node:crypto';
+import { generateKeyPairSync, sign } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { GENERAL_NAME } from '../../../core/lib/names/name-types.ts';
-import { newKeyPair } from '../crypto/key-pair.ts';
 import {
   bitString,
   characterString,
@@ -22,7 +21,7 @@ import { encodeName } from './name.ts';
 import { encodedOid, OID, type OidName } from './oids.ts';
 import { unwrapOrRefuse } from './refusal.ts';
 
-const { privateKey, publicKey } = newKeyPair('ec', { namedCurve: 'P-256' });
+const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 const dns = (text: string): Uint8Array => characterString(GENERAL_NAME.dns, text);
 
 interface Parts {

@@ -1,16 +1,15 @@
 // Tests of which public keys are accepted, and of every error message.
 
-import { createHash, sign, verify } from 'node:crypto';
+import { createHash, generateKeyPairSync, sign, verify } from 'node:crypto';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { newKeyPair } from '../crypto/key-pair.ts';
 import { bitString, integer, nullValue, objectIdentifier, sequence } from '../der.ts';
 import { type KeyKind, keyAlgorithm, kindOfAlgorithm, readPublicKey } from './public-key.ts';
 
 const MODULUS = BigInt(
   `0x${Buffer.from(
-    newKeyPair('rsa', { modulusLength: 2048 }).publicKey.export({ format: 'jwk' }).n!,
+    generateKeyPairSync('rsa', { modulusLength: 2048 }).publicKey.export({ format: 'jwk' }).n!,
     'base64url',
   ).toString('hex')}`,
 );
@@ -24,7 +23,7 @@ function rsaSpki(modulus: bigint, exponent: bigint): Uint8Array {
 }
 
 function ecSpki(namedCurve: string): Uint8Array {
-  const { publicKey } = newKeyPair('ec', { namedCurve });
+  const { publicKey } = generateKeyPairSync('ec', { namedCurve });
   return new Uint8Array(publicKey.export({ type: 'spki', format: 'der' }));
 }
 
@@ -125,7 +124,7 @@ for (const [kind, namedCurve, hash] of [
   ['ec:P-521', 'P-521', 'sha512'],
 ] as const) {
   test(`a ${kind} key is read and its key object verifies`, () => {
-    const pair = newKeyPair('ec', { namedCurve });
+    const pair = generateKeyPairSync('ec', { namedCurve });
     const spki = new Uint8Array(pair.publicKey.export({ type: 'spki', format: 'der' }));
     const reading = readPublicKey(spki);
     assert.ok(reading.ok);
@@ -141,7 +140,7 @@ for (const [kind, namedCurve, hash] of [
 test('RSA of 2048 bits and Ed25519 are read', () => {
   const rsa = readPublicKey(rsaSpki(MODULUS, 65_537n));
   assert.is(rsa.ok && rsa.value.kind, 'rsa');
-  const edwards = newKeyPair('ed25519').publicKey.export({ type: 'spki', format: 'der' });
+  const edwards = generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'der' });
   const reading = readPublicKey(edwards);
   assert.is(reading.ok && reading.value.kind, 'ed25519');
 });

@@ -108,8 +108,6 @@ for (const [type, facts] of entriesOf(KEY_TYPES)) {
       assert.is(toHex(each.subarray(4)), algorithm);
     }
 
-    // Older versions of Node.js do not know ML-DSA.
-    if (type.startsWith('ml-dsa')) return;
     const theirs = new X509Certificate(der);
     assert.ok(verify(hash, parsed.tbs, theirs.publicKey, parsed.signature));
     const pem = toPem('ENCRYPTED PRIVATE KEY', encrypted);

@@ -1,9 +1,8 @@
 // Tests that factorable RSA moduli are found and ordinary ones pass.
 
-import { checkPrimeSync, generatePrimeSync, randomBytes } from 'node:crypto';
+import { checkPrimeSync, generateKeyPairSync, generatePrimeSync, randomBytes } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { newKeyPair } from '../crypto/key-pair.ts';
 import { rsaWeakness } from './rsa-strength.ts';
 
 const big = (bytes: Uint8Array): bigint => BigInt(`0x${Buffer.from(bytes).toString('hex')}`);
@@ -43,7 +42,7 @@ test('Fermat: factors are found within a hundred rounds and not after', () => {
 
 test('moduli of an ordinary generator pass', () => {
   for (const modulusLength of [2048, 3072]) {
-    const { publicKey } = newKeyPair('rsa', { modulusLength });
+    const { publicKey } = generateKeyPairSync('rsa', { modulusLength });
     const modulus = Buffer.from(publicKey.export({ format: 'jwk' }).n!, 'base64url');
     assert.is(rsaWeakness(big(modulus)), undefined);
   }

@@ -12,10 +12,10 @@ import { withStub } from '../../testing/builtin-stub.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
 import { type DatabaseServer, readDatabaseUrl } from '../database-url.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
-import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import { connectMariadb } from './mariadb-open.ts';
 import { connectPostgres } from './postgres-open.ts';
 import { openSqlite } from './sqlite.ts';
+import { SQLITE_DRIVERS } from './sqlite-driver.ts';
 import type { SqliteOptions } from './sqlite-open.ts';
 import { openDatabase } from './sqlite-open.ts';
 
@@ -23,7 +23,7 @@ type Settings = Readonly<Record<string, unknown>>;
 
 const NOT_SYNCED = 'the server does not sync commits to disk';
 
-for (const driver of LOADED_DRIVERS) {
+for (const driver of SQLITE_DRIVERS) {
   test(`${driver}: every commit is synced: WAL mode is on, and synchronous is FULL`, () => {
     const { database, release } = openDatabase(join(tempDir(), 'akamu.db'), { driver });
     const names = ['journal_mode', 'synchronous', 'fullfsync'];

@@ -35,8 +35,6 @@ test.after(() => void process.umask(formerMask));
 test.before(() => {
   formerMask = process.umask(MASK);
   openDatabase(source).release();
-  // libsql would leave this to the garbage collector.
-  execute(source, 'PRAGMA wal_checkpoint(TRUNCATE)');
 });
 
 test('a backup of a restored backup has its own time and files', async () => {

@@ -7,7 +7,6 @@ import { connectSqlite } from './sqlite-driver.ts';
 function copy({ from, to, busyMs }: { from: string; to: string; busyMs: number }): void {
   const database = connectSqlite(from, busyMs);
   try {
-    // Not a prepared statement: with libsql, that would keep the file open until garbage collection.
     database.exec(`VACUUM INTO '${to.replaceAll("'", "''")}'`);
   } finally {
     database.close();

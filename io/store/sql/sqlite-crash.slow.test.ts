@@ -12,9 +12,9 @@ import { Prng } from '../../../tools/rig/prng.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
 import type { Batch, Store } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
-import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import { openSqlite } from './sqlite.ts';
 import type { SqliteDriver } from './sqlite-driver.ts';
+import { SQLITE_DRIVERS } from './sqlite-driver.ts';
 
 const ROUNDS = 15;
 const MAX_MS_ALIVE = 60;
@@ -41,7 +41,7 @@ async function commitUntilKilled(file: string, driver: SqliteDriver): Promise<ne
 }
 
 function driverOf(round: number): SqliteDriver {
-  return LOADED_DRIVERS[round % LOADED_DRIVERS.length]!;
+  return SQLITE_DRIVERS[round % SQLITE_DRIVERS.length]!;
 }
 
 async function lastCommit(store: Store): Promise<number> {

@@ -6,7 +6,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../testing/temp-dir.ts';
 import type { StoreError } from '../store.ts';
-import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import {
   chooseDriver,
   connectSqlite,
@@ -20,41 +19,17 @@ import { explainSqlite } from './sqlite-remedies.ts';
 
 const MISSING = 'no-such-driver' as SqliteDriver;
 
-/** Stated independently of the loaders, so that a broken loader cannot excuse itself. */
-const SHOULD_LOAD: { readonly [D in SqliteDriver]: boolean } = {
-  'better-sqlite3': isNodeAtLeast(22, 14) && (!isNodeMajor(23) || isNodeAtLeast(23, 6)),
-  'node:sqlite': isNodeAtLeast(22, 18) && !isNodeMajor(23),
-  libsql: true,
-};
-
-function isNodeAtLeast(major: number, minor: number): boolean {
-  const [actualMajor = 0, actualMinor = 0] = process.versions.node.split('.').map(Number);
-  return actualMajor > major || (actualMajor === major && actualMinor >= minor);
-}
-
-function isNodeMajor(major: number): boolean {
-  return process.versions.node.startsWith(`${major}.`);
-}
-
-test('every driver that supports this Node.js loads', () => {
-  const broken: string[] = [];
-  for (const name of SQLITE_DRIVERS) {
-    const reason = loadDriver(name);
-    if (typeof reason !== 'string') continue;
-    process.stdout.write(`\n${name} is not tested on Node.js ${process.version}: ${reason}\n`);
-    if (SHOULD_LOAD[name]) broken.push(`${name}: ${reason}`);
-  }
-  const fix = 'run "npm ci" with this Node.js; on Node.js 20 npm leaves better-sqlite3 out';
-  assert.equal(broken, [], `${broken.join('; ')}. If it is not installed, ${fix}`);
+test('every driver loads', () => {
+  for (const name of SQLITE_DRIVERS) assert.type(loadDriver(name), 'function', name);
 });
 
-test('better-sqlite3 is the default wherever it should load', () => {
-  assert.is(chooseDriver().name === 'better-sqlite3', SHOULD_LOAD['better-sqlite3']);
+test('better-sqlite3 is the default', () => {
+  assert.is(chooseDriver().name, 'better-sqlite3');
 });
 
 test('a driver that does not load is skipped, and the reason is kept', () => {
-  const { name, skipped } = chooseDriver([MISSING, 'libsql', MISSING]);
-  assert.is(name, 'libsql');
+  const { name, skipped } = chooseDriver([MISSING, 'node:sqlite', MISSING]);
+  assert.is(name, 'node:sqlite');
   assert.is(skipped.length, 1);
   assert.match(skipped[0]!, /^no-such-driver: \w/);
 });
@@ -63,7 +38,7 @@ test('if no driver loads, the error says what to install', () => {
   assert.throws(
     () => connectSqlite(':memory:', 0, [MISSING]),
     ({ fault, message }: StoreError) =>
-      fault === 'driverless' && message.includes('use Node.js 22.18 or later, or pack Akamu'),
+      fault === 'driverless' && message.includes('includes SQLite, or pack Akamu'),
   );
 });
 
@@ -81,7 +56,7 @@ interface Fixture {
 }
 
 function testEachDriver(title: string, run: (fixture: Fixture) => unknown): void {
-  for (const driver of LOADED_DRIVERS) {
+  for (const driver of SQLITE_DRIVERS) {
     test(`${driver}: ${title}`, async () => {
       const directory = tempDir();
       const opened: SqliteConnection[] = [];

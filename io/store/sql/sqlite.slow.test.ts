@@ -18,14 +18,13 @@ import { tempDir } from '../../testing/temp-dir.ts';
 import { MAX_PAGE_RECORDS } from '../row.ts';
 import { type Batch, MAX_WAITING, type Store, type StoreError } from '../store.ts';
 import { batchOf, failureOf, sampleRecord } from '../testing/samples.contract.ts';
-import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import { storeContract } from '../testing/store.contract.ts';
 import { openSqlite } from './sqlite.ts';
-import { connectSqlite, type SqliteDriver } from './sqlite-driver.ts';
+import { connectSqlite, SQLITE_DRIVERS, type SqliteDriver } from './sqlite-driver.ts';
 import type { SqliteOptions } from './sqlite-open.ts';
 import { readSqlite } from './sqlite-reader.ts';
 
-for (const driver of LOADED_DRIVERS) {
+for (const driver of SQLITE_DRIVERS) {
   storeContract(driver, async () => {
     const directory = realpathSync(tempDir());
     return {
@@ -58,7 +57,7 @@ function testEachDriver(
   title: string,
   run: (file: string, driver: SqliteDriver) => Promise<void>,
 ): void {
-  for (const driver of LOADED_DRIVERS) {
+  for (const driver of SQLITE_DRIVERS) {
     test(`${driver}: ${title}`, () => run(newFile(), driver));
   }
 }
@@ -78,7 +77,7 @@ test("each driver opens the other's database, including a leftover WAL", async (
   const file = newFile();
   const written = [sampleRecord('order', '0', 1)];
   await withStore(file, (store) => store.commit(batchOf(written)));
-  for (const driver of [...LOADED_DRIVERS, ...LOADED_DRIVERS].reverse()) {
+  for (const driver of [...SQLITE_DRIVERS, ...SQLITE_DRIVERS].reverse()) {
     const copy = `${file}-${written.length}`;
     await withStore(
       file,
@@ -93,7 +92,7 @@ test("each driver opens the other's database, including a leftover WAL", async (
       { driver },
     );
     assert.ok(statSync(`${copy}-wal`).size > 0);
-    for (const other of LOADED_DRIVERS) {
+    for (const other of SQLITE_DRIVERS) {
       const again = `${copy}-${other}`;
       for (const suffix of ['', '-wal']) copyFileSync(copy + suffix, again + suffix);
       const read = async (store: Store): Promise<void> =>

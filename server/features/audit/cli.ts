@@ -54,7 +54,7 @@ export async function showAudit(values: OptionValues, context: Context): Promise
   let waiting: AuditLine[] = [];
   let left = limit;
   let isMore = false;
-  for (let after: string | null | undefined; after !== null && left > 0 && context.isRead(); ) {
+  for (let after: string | null | undefined; after !== null && left > 0 && context.isRead();) {
     const page: Page<AuditLine> = await callRoute(
       config,
       'GET /admin/audit',

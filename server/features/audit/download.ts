@@ -40,7 +40,7 @@ export async function fetchNodeNames(server: AdminServer): Promise<NodeNames> {
 }
 
 export async function* downloadChain(server: AdminServer, node: string): AsyncGenerator<ChainPart> {
-  for (let page: number | null = 0; page !== null; ) {
+  for (let page: number | null = 0; page !== null;) {
     const part: ChainPart = await callRoute(
       server,
       'GET /admin/audit/chains/{node}',

@@ -33,7 +33,7 @@ async function find(query: string): Promise<{ items: readonly AuditLine[]; next:
 
 async function findAll(query: string, limit: number): Promise<readonly AuditLine[]> {
   const lines: AuditLine[] = [];
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const { items, next } = await find(`${query}&limit=${limit}${after}`);
     lines.push(...items);
     if (next === null) return lines;

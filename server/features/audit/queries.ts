@@ -204,7 +204,7 @@ export async function beganAfter(reader: Reader, ms: number): Promise<boolean> {
 export async function loadHeads(reader: Reader, node?: string): Promise<readonly Head[]> {
   const [from, to] = node === undefined ? ['head/', 'head0'] : [headId(node), `${headId(node)} `];
   const heads: Head[] = [];
-  for (let next: string | undefined = from; next !== undefined; ) {
+  for (let next: string | undefined = from; next !== undefined;) {
     const sql = `id >= ? AND id < ? ORDER BY id LIMIT ${HEADS_AT_ONCE}`;
     const records = await recordsWhere(reader, 'audit', sql, [next, to]);
     for (const record of records) {
@@ -222,7 +222,7 @@ export async function findHeadless(
   heads: readonly Head[],
 ): Promise<readonly string[]> {
   const headless: string[] = [];
-  for (let from = 'page/'; ; ) {
+  for (let from = 'page/'; ;) {
     const [record] = await recordsWhere(reader, 'audit', 'id > ? ORDER BY id LIMIT 1', [from]);
     const [, chain] = /^page\/([^/]+)\/\d/.exec(record?.id ?? '') ?? [];
     if (chain === undefined) return headless;

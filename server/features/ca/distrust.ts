@@ -97,10 +97,7 @@ function hasSigned({ certificates }: IssuerCertificates, leaf: PresentedCertific
   return certificates.some((issuer) => isSignedWithKeyOf(leaf, issuer));
 }
 
-/**
- * Node.js 20 cannot verify ML-DSA, and the admin listener admits a pinned certificate from any issuer.
- * So only a certificate that our parser refuses is left to OpenSSL.
- */
+/** The admin listener admits a pinned certificate from any issuer, even one that our parser refuses. */
 function fromTls(certificate: X509Certificate): PresentedCertificate {
   return unlessMalformed(() => parseCertificate(certificate.raw)) ?? certificate;
 }

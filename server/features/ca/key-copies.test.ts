@@ -6,13 +6,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
 import { openSqlite } from '../../../io/store/sql/sqlite.ts';
-import { chooseDriver } from '../../../io/store/sql/sqlite-driver.ts';
-import { LOADED_DRIVERS } from '../../../io/store/testing/sqlite-drivers.ts';
+import { chooseDriver, SQLITE_DRIVERS } from '../../../io/store/sql/sqlite-driver.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { saveCopies } from './key-copies.ts';
 
-for (const driver of LOADED_DRIVERS) {
+for (const driver of SQLITE_DRIVERS) {
   test(`${driver}: a dropped key is erased once, at the first start that no reader blocks`, async () => {
     const file = join(tempDir(), 'akamu.db');
     const store = await openSqlite(SCHEMA, file, { driver, busyMs: 1 });

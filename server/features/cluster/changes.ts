@@ -23,7 +23,7 @@ import { LIMITS } from '../../../core/lib/limits.ts';
 import { formatDuration, pluralize } from '../../../core/lib/time.ts';
 import { formatSubject, isSelfIssued } from '../../../io/pki/x509/certificate.ts';
 import type { Reader } from '../../../io/store/reader.ts';
-import { groupBy, type Page } from '../../api/find.ts';
+import type { Page } from '../../api/find.ts';
 import { BadRequest } from '../../api/shape.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { readChainRecords } from '../ca/authority/history/chain-record.ts';
@@ -82,7 +82,7 @@ export async function findRecallChanges(
   let cursor: Cursor | undefined;
   do {
     const { records, next } = await recalledAfter(reader, cursor, Date.now());
-    for (const [id, group] of groupBy(records, (record) => recallOf(record)!.id)) {
+    for (const [id, group] of Map.groupBy(records, (record) => recallOf(record)!.id)) {
       const [end] = await store.load([endKey(id)]);
       const active = group.filter((record) => !isEnded(recallOf(record)!, end));
       if (active.length === 0) continue;

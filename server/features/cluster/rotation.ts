@@ -25,8 +25,9 @@ const MESSAGES = {
 
 export function createRotation(
   driver: Pick<Driver, 'command' | 'fail'>,
-  { keys: current, keep, channel, wallMs, notices }: RotationOptions,
+  { keys: initial, keep, channel, wallMs, notices }: RotationOptions,
 ): KeyRotation {
+  let current = initial;
   // After an error the stored key is unknown, so the node restarts from the database.
   const fail = (error: unknown): void => {
     driver.fail(error);

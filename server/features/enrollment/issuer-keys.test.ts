@@ -1,10 +1,10 @@
 import type { KeyObject } from 'node:crypto';
+import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { withProxy } from '../../../io/http/testing/proxy.ts';
-import { newKeyPair } from '../../../io/pki/crypto/key-pair.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
 import { CheckReport } from '../installation/check-report.ts';
@@ -245,7 +245,7 @@ test('a key set is reported exactly if none of its keys can verify a token', asy
   };
   const jwk = ({ publicKey }: { publicKey: KeyObject }) => publicKey.export({ format: 'jwk' });
   const ec = issuer.keys[0]!.jwk;
-  const rsa = jwk(newKeyPair('rsa', { modulusLength: 2048 }));
+  const rsa = jwk(generateKeyPairSync('rsa', { modulusLength: 2048 }));
   const unusable = [
     { ...ec, use: 'jwt-svid' },
     { ...rsa, use: 'enc' },
@@ -254,9 +254,9 @@ test('a key set is reported exactly if none of its keys can verify a token', asy
     { ...ec, alg: 'ES384' },
     { ...ec, x: 'AA' },
     { kty: 'RSA' },
-    jwk(newKeyPair('rsa', { modulusLength: 1024 })),
-    jwk(newKeyPair('ec', { namedCurve: 'secp256k1' })),
-    jwk(newKeyPair('ed448')),
+    jwk(generateKeyPairSync('rsa', { modulusLength: 1024 })),
+    jwk(generateKeyPairSync('ec', { namedCurve: 'secp256k1' })),
+    jwk(generateKeyPairSync('ed448')),
   ];
   for (const key of unusable) assert.is(await reportsOf(key), 3, JSON.stringify(key));
   assert.is(await reportsOf(...unusable, ...unusable), 3);
@@ -264,9 +264,9 @@ test('a key set is reported exactly if none of its keys can verify a token', asy
     { ...ec, use: 'sig', key_ops: ['verify'] },
     rsa,
     { ...rsa, alg: 'PS512' },
-    jwk(newKeyPair('ec', { namedCurve: 'P-384' })),
-    jwk(newKeyPair('ec', { namedCurve: 'P-521' })),
-    jwk(newKeyPair('ed25519')),
+    jwk(generateKeyPairSync('ec', { namedCurve: 'P-384' })),
+    jwk(generateKeyPairSync('ec', { namedCurve: 'P-521' })),
+    jwk(generateKeyPairSync('ed25519')),
   ]) {
     assert.is(await reportsOf(key), 0, JSON.stringify(key));
     assert.is(await reportsOf(...unusable, key), 0, JSON.stringify(key));

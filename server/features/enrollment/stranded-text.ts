@@ -2,7 +2,6 @@
 
 import { pluralize } from '../../../core/lib/time.ts';
 import { truncateList } from '../../../io/printable.ts';
-import { groupBy } from '../../api/find.ts';
 import type { Stranded } from './stranded.ts';
 
 /** Holders with the same kind of refusal, CA and profile. Their reasons may differ in a name. */
@@ -18,7 +17,7 @@ export interface StrandedGroup {
 const MAX_KEYS = 5;
 
 export function groupStranded(stranded: readonly Stranded[]): readonly StrandedGroup[] {
-  const groups = groupBy(stranded, ({ holder, problem, ca, profile, imposed }) => {
+  const groups = Map.groupBy(stranded, ({ holder, problem, ca, profile, imposed }) => {
     return [holder, problem, ca, profile, imposed].join('/');
   });
   return [...groups].map(([id, members]) => {

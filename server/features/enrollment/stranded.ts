@@ -94,7 +94,7 @@ async function* unexpired(reader: Reader, condition: string, nowMs: number) {
   const sql = `SELECT id, CASE WHEN ${condition} THEN fields END, expires_ms
     FROM ${DIALECTS[reader.dialect].recordsByExpiry} WHERE kind = 'certificate' AND expires_ms >= ?
       AND (expires_ms > ? OR id > ?) ORDER BY expires_ms, id LIMIT ${LONG_LIST}`;
-  for (let cursor = [nowMs + 1, nowMs + 1, '']; ; ) {
+  for (let cursor = [nowMs + 1, nowMs + 1, '']; ;) {
     const rows = await reader.rows(sql, cursor);
     yield readable(CERTIFICATE.name, rows).filter((record) => CERTIFICATE.read(record, 'made'));
     if (rows.length < LONG_LIST) return;

@@ -3,7 +3,6 @@
 
 import { ACCOUNT } from '../../../core/features/acme/records/kinds.ts';
 import { NODE } from '../../../core/gossip/members/descriptor.ts';
-import { groupBy } from '../../api/find.ts';
 import { type Check, check } from '../../health/check.ts';
 import type { OperatorView } from '../../node/engine.ts';
 import { plainSecretWarnings } from './ca-check.ts';
@@ -47,7 +46,7 @@ export const CONFIG_WARNINGS_CHECK: Check = check({
     if (levels.includes('warning until served') && !(await served.provesProxy(context)))
       blocking.add('warning until served');
     // Several settings can have the same warning, and their lines change with every edit.
-    return [...groupBy(shown, ({ message }) => message)].map(([subject, same]) => {
+    return [...Map.groupBy(shown, ({ message }) => message)].map(([subject, same]) => {
       const { reportedAs, fix } = same[0]!;
       const places = same.map(({ line }) => (line === 0 ? file : `${file}:${line}`));
       return {

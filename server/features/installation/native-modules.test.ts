@@ -33,7 +33,7 @@ function errorsWithout(modules: readonly string[], text: string): CheckReport['e
 
 test('SQLite without any driver is an error that names the module and this host', () => {
   const [error, ...others] = errorsWithout(SQLITE_DRIVERS, '');
-  assert.match(error!.message, 'libsql: its native module is missing');
+  assert.match(error!.message, 'better-sqlite3: its native module is missing');
   assert.match(error!.fix!, FIX);
   assert.equal(others, []);
 });

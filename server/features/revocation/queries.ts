@@ -24,7 +24,7 @@ import {
 } from '../../../core/features/revocation/replacement.ts';
 import { primaryNames } from '../../../core/lib/names/imported-names.ts';
 import type { Reader } from '../../../io/store/reader.ts';
-import { groupBy, loadRecords, oneOf, paddedChunks } from '../../api/find.ts';
+import { loadRecords, oneOf, paddedChunks } from '../../api/find.ts';
 import type { Infer } from '../../api/schema.ts';
 import { type ChangeSource, QueryCache } from '../../node/query-cache.ts';
 import { REPLACED, REVOKED, WAITING } from '../certificates/queries/certificates.ts';
@@ -106,7 +106,7 @@ async function staleRecallTerms(reader: Reader, nowMs: number): Promise<Map<stri
       stale.push({ term, id, countsIn: [true, isReplaced, isRevoked(record), isWaiting] });
     }
   }
-  return groupBy(stale, ({ term }) => term);
+  return Map.groupBy(stale, ({ term }) => term);
 }
 
 /** Whether any certificate is part of a recall of this name, running or ended. */
@@ -204,7 +204,7 @@ export async function replacedAmong(
   const replaced: string[] = [];
   const unmarked = records.filter((record) => replacedMsOf(record) === undefined);
   const renewed = await renewedByOperators(reader, unmarked, nowMs);
-  for (const [name, group] of groupBy(unmarked, fleetName)) {
+  for (const [name, group] of Map.groupBy(unmarked, fleetName)) {
     let serials = cache.get(name);
     // Many clients do not say which certificate a new one replaces (RFC 9773 §5).
     if (serials === undefined && !group.every(hasNamedSuccessor)) {

@@ -104,7 +104,7 @@ export class RevocationCache implements Revocations, Fallible {
 
   /** Starts again whenever the database has been reopened during the scan. */
   async #scanLatest(): Promise<void> {
-    for (let scanned: Database | undefined; scanned !== this.#database; ) {
+    for (let scanned: Database | undefined; scanned !== this.#database;) {
       scanned = this.#database;
       await this.#scan(scanned);
     }

@@ -116,7 +116,7 @@ async function endFrom(
 ): Promise<Ended> {
   const endMs = performance.now() + timeoutMs;
   let changed = 0;
-  for (let cursor = from; ; ) {
+  for (let cursor = from; ;) {
     const startedMs = performance.now();
     const { records, next } = await recalledAfter(reader, cursor, Date.now(), recall);
     const serials = records.map(({ id }) => id);

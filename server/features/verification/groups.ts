@@ -10,7 +10,7 @@ import { type Certificate, parseCertificate } from '../../../io/pki/x509/certifi
 import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { findDistinctTerms } from '../../../io/store/sql/distinct-terms.ts';
-import { all, groupBy, loadRecords } from '../../api/find.ts';
+import { all, loadRecords } from '../../api/find.ts';
 import { filtersOf } from '../certificates/queries/certificates.ts';
 import { termPattern } from '../certificates/queries/patterns.ts';
 
@@ -33,7 +33,7 @@ export async function findSamples(reader: Reader, nowMs: number): Promise<readon
   if (groups === undefined) {
     throw new Error(`the certificates have over ${MAX_GROUPS} different issuers and CRL URLs`);
   }
-  const subgroups = groupBy(
+  const subgroups = Map.groupBy(
     (await findIds(reader, TERMS.subgroup)) ?? [],
     (id) => parentGroup(id)!,
   );

@@ -207,14 +207,14 @@ function readProof(bytes: Buffer) {
   const [signed, surplus] = vectorIn(afterHashes, 2);
   demand(surplus.length === 0, `${section}: bytes follow the MTCProof`);
 
-  for (let [rest, before] = [listed, -1]; rest.length > 0; ) {
+  for (let [rest, before] = [listed, -1]; rest.length > 0;) {
     demand(rest.length >= 4, 'MTC, Log Entries: an extension is cut');
     const type = rest.readUInt16BE();
     demand(type > before, 'MTC, Log Entries: the extensions are not in order');
     [rest, before] = [vectorIn(rest.subarray(2), 2)[1], type];
   }
   const signatures = new Map<string, Buffer>();
-  for (let [rest, before] = [signed, Buffer.alloc(0) as Buffer]; rest.length > 0; ) {
+  for (let [rest, before] = [signed, Buffer.alloc(0) as Buffer]; rest.length > 0;) {
     const [cosigner, afterCosigner] = vectorIn(rest, 1);
     const [signature, next] = vectorIn(afterCosigner, 2);
     const order = cosigner.length - before.length || cosigner.compare(before);

@@ -114,7 +114,7 @@ function tilesOf(hashes: number): { path: string; start: number; end: number }[]
 /** tlog-tiles, Log entries: each is length-prefixed. */
 function entriesIn(bundle: Buffer): Buffer[] {
   const entries: Buffer[] = [];
-  for (let at = 0; at < bundle.length; ) {
+  for (let at = 0; at < bundle.length;) {
     const start = at + 2;
     const end = start <= bundle.length ? start + bundle.readUInt16BE(at) : Number.NaN;
     demand(end <= bundle.length, 'tlog-tiles, Log entries: a bundle ends within an entry');

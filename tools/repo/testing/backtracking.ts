@@ -181,7 +181,7 @@ function countSteps(start: State, text: string, isSticky: boolean, limit: number
     return -1;
   };
   const last = isSticky ? 0 : text.length;
-  for (let at = 0; at <= last && steps <= limit; ) at = Math.max(at + 1, match(start, at));
+  for (let at = 0; at <= last && steps <= limit;) at = Math.max(at + 1, match(start, at));
   // A match that ends early at the small size must not make linear work look like growth.
   return steps > limit ? Infinity : Math.max(steps, text.length);
 }

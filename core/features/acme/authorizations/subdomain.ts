@@ -33,7 +33,7 @@ export function coveringAuthorizations(policy: Policy, name: Identifier): readon
   const own = { key: identifierKey(name), value: name.value };
   if (name.type !== 'dns' || isWildcard(name) || !offersSubdomains(policy)) return [own];
   const domains: Cover[] = [];
-  for (let at = name.value.length; at > 0 && domains.length < ACME_LIMITS.domainLabels; ) {
+  for (let at = name.value.length; at > 0 && domains.length < ACME_LIMITS.domainLabels;) {
     at = name.value.lastIndexOf('.', at - 1);
     const value = name.value.slice(at + 1);
     domains.push({ key: domainKey(value), value });

@@ -37,7 +37,7 @@ function decode(encoded: string): string | undefined {
   let n = INITIAL_N;
   let i = 0;
   let bias = INITIAL_BIAS;
-  for (let at = end > 0 ? end + 1 : 0; at < encoded.length; ) {
+  for (let at = end > 0 ? end + 1 : 0; at < encoded.length;) {
     const before = i;
     let weight = 1;
     for (let k = BASE; ; k += BASE) {

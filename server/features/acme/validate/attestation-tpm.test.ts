@@ -1,11 +1,10 @@
 // TPM attestations (WebAuthn §8.3), from a simulated TPM.
 
-import { hash } from 'node:crypto';
+import { generateKeyPairSync, hash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64 } from '../../../../core/lib/bytes.ts';
 import type { DeviceName } from '../../../../core/lib/names/device.ts';
-import { newKeyPair } from '../../../../io/pki/crypto/key-pair.ts';
 import { encode, sequence } from '../../../../io/pki/der.ts';
 import { encodeDeviceName } from '../../../../io/pki/device-name.ts';
 import { readAttestation } from './device-attest-01.ts';
@@ -39,7 +38,7 @@ function refusal(reason: RegExp, options: TpmOptions, ak = AK, answer = KEY_AUTH
 }
 
 test('a TPM certifies RSA and EC keys, with attestation keys of either type', () => {
-  const rsa = newKeyPair('rsa', { modulusLength: 2048 });
+  const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
   for (const ak of [AK, akOf(rsa)]) {
     for (const key of [KEY, newKeys('P-384').publicKey, rsa.publicKey]) {
       const reading = attest(tpmObject([ak], key, KEY_AUTHORIZATION));
@@ -51,7 +50,7 @@ test('a TPM certifies RSA and EC keys, with attestation keys of either type', ()
 });
 
 test('Windows signs with RSA and SHA-1, and may send the signature without its structure', () => {
-  const ak = akOf(newKeyPair('rsa', { modulusLength: 2048 }));
+  const ak = akOf(generateKeyPairSync('rsa', { modulusLength: 2048 }));
   const windows = { hashes: ['sha1', 'sha1'], isBare: true, statement: { alg: -65535 } } as const;
   const variants: readonly TpmOptions[] = [
     windows,

@@ -1,13 +1,12 @@
 // device-attest-01 (draft-ietf-acme-device-attest-09 §5) with simulated devices and vendors.
 
-import { hash, X509Certificate } from 'node:crypto';
+import { generateKeyPairSync, hash, X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { AttestationQuestion } from '../../../../core/lib/attestation.ts';
 import { toBase64, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { DeviceName } from '../../../../core/lib/names/device.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
-import { newKeyPair } from '../../../../io/pki/crypto/key-pair.ts';
 import { sequence } from '../../../../io/pki/der.ts';
 import { encodeDeviceName } from '../../../../io/pki/device-name.ts';
 import { readAttestation } from './device-attest-01.ts';
@@ -182,9 +181,9 @@ test("§3.2, §4.2: names in a device's certificate are matched together with th
 
 test('RSA, P-384 and Ed25519 keys can also attest', () => {
   const kinds = [
-    [newKeyPair('rsa', { modulusLength: 2048 }), [-257, 'sha256']],
+    [generateKeyPairSync('rsa', { modulusLength: 2048 }), [-257, 'sha256']],
     [newKeys('P-384'), [-35, 'sha384']],
-    [newKeyPair('ed25519', {}), [-8, null]],
+    [generateKeyPairSync('ed25519'), [-8, null]],
   ] as const;
   for (const [keys, scheme] of kinds) {
     const slot = certified(YUBIKEY, { extensions: yubikey(9_112_233), keys });

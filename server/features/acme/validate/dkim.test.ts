@@ -4,7 +4,6 @@ import { createHash, generateKeyPairSync, sign } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { NoSuchRecord } from '../../../../io/dns/resolver.ts';
-import { newKeyPair } from '../../../../io/pki/crypto/key-pair.ts';
 import { verifyDkim } from './dkim.ts';
 import { readMail } from './mail-message.ts';
 
@@ -172,7 +171,7 @@ test("a key whose type differs from the signature's is rejected, whatever its pa
 });
 
 test('RFC 6376 §3.4.1, §3.4.3: simple canonicalization changes nothing', async () => {
-  const pair = newKeyPair('ed25519');
+  const pair = generateKeyPairSync('ed25519');
   const raw = pair.publicKey.export({ type: 'spki', format: 'der' }).subarray(-32);
   const keys = { 'k._domainkey.a.test': `k=ed25519; p=${raw.toString('base64')}` };
   const body = 'Two  spaces \r\n\r\n\r\n';

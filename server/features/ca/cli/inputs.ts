@@ -100,7 +100,7 @@ export function withoutLaterChains(inputs: CaInputs): CaInputs {
 
 async function fetchFiles(server: AdminServer, ca: string): Promise<CaFile[]> {
   const files: CaFile[] = [];
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const page = await callRoute(server, 'GET /admin/ca/{ca}/files', { ca, after }, 'files');
     files.push(...page.files);
     if (!page.next) return files;

@@ -5,7 +5,7 @@
 
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import { groupBy, paddedChunks } from '../../../api/find.ts';
+import { paddedChunks } from '../../../api/find.ts';
 import { type ChangeSource, QueryCache } from '../../../node/query-cache.ts';
 import { type Hit, type HitQuery, queryHits } from './hits.ts';
 
@@ -48,7 +48,7 @@ export class HitCache {
     for (const chunk of paddedChunks(terms.filter(isMissing))) {
       const sql = lookup.select(chunk, lookup.condition, reader);
       const hits = await queryHits(reader, sql, [...chunk, sinceMs]);
-      const byTerm = groupBy(hits, ({ term }) => term);
+      const byTerm = Map.groupBy(hits, ({ term }) => term);
       // Another request may have read further back in the meantime.
       for (const term of chunk.filter(isMissing)) {
         entries.set(term, { sinceMs, hits: byTerm.get(term) ?? [] });

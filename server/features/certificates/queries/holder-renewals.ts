@@ -23,7 +23,7 @@ import { type Issued, Successors } from '../../../../core/features/acme/records/
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import { groupBy, hasTerm, loadRecords, paddedChunks } from '../../../api/find.ts';
+import { hasTerm, loadRecords, paddedChunks } from '../../../api/find.ts';
 import type { HitCache } from './hit-cache.ts';
 import { allWithTerms, type Hit, latestWithTerms } from './hits.ts';
 
@@ -68,7 +68,7 @@ export class HolderRenewals {
 
   /** Filters hits on name terms to those whose name has not been renewed. */
   async notRenewed(hits: readonly Hit[], loaded: readonly StoredRecord[]): Promise<readonly Hit[]> {
-    const bySerial = groupBy(hits, ({ id }) => id);
+    const bySerial = Map.groupBy(hits, ({ id }) => id);
     const known = new Map(loaded.map((record) => [record.id, record]));
     const left: Hit[] = [];
     for (const serials of paddedChunks([...bySerial.keys()])) {
@@ -129,7 +129,7 @@ function needsOf(
 ): readonly Need[] {
   const issued = issuedOf(record);
   // Names that differ only in their type or case share a term.
-  const byTerm = groupBy(holder.names, ({ value }) => termOf(TERMS.name, value));
+  const byTerm = Map.groupBy(holder.names, ({ value }) => termOf(TERMS.name, value));
   return hits.flatMap((hit) => {
     const keysByName = byTerm.get(hit.term)?.map((name) => acceptedKeys(holder, [name])) ?? [[]];
     return keysByName.map((accepted) => {

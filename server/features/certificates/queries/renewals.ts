@@ -18,14 +18,7 @@ import { Successors } from '../../../../core/features/acme/records/successors.ts
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import {
-  groupBy,
-  LONG_LIST,
-  loadRecords,
-  paddedChunks,
-  placeholders,
-  type Sql,
-} from '../../../api/find.ts';
+import { LONG_LIST, loadRecords, paddedChunks, placeholders, type Sql } from '../../../api/find.ts';
 import { HitCache } from './hit-cache.ts';
 import { allWithTerms, type Hit, type HitQuery, latestWithTerms, queryHits } from './hits.ts';
 import { HolderRenewals } from './holder-renewals.ts';
@@ -118,7 +111,7 @@ export class Renewals {
 
   /** The hits that no certificate of their account has renewed, among those that `select` finds. */
   async #withoutSuccessor(hits: readonly Hit[], select: HitQuery): Promise<readonly Hit[]> {
-    const byName = groupBy(hits, ({ term }) => term);
+    const byName = Map.groupBy(hits, ({ term }) => term);
     const renewed = new Set<Hit>();
     for (const terms of paddedChunks([...byName.keys()])) {
       const matching = terms.flatMap((term) => byName.get(term) ?? []);
@@ -126,7 +119,7 @@ export class Renewals {
       const sql = select(terms, 'TRUE', this.#reader);
       const candidates = await queryHits(this.#reader, sql, [...terms, sinceMs]);
       const found = await this.#eligible(candidates);
-      for (const [term, successors] of groupBy(found, (hit) => hit.term)) {
+      for (const [term, successors] of Map.groupBy(found, (hit) => hit.term)) {
         for (const hit of this.#renewedBy(successors, byName.get(term)!)) renewed.add(hit);
       }
     }

@@ -4,7 +4,6 @@
 import { TERMS, termOf } from '../../../../core/features/acme/records/search-terms.ts';
 import { backdatingMs, DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import { groupBy } from '../../../api/find.ts';
 import { check } from '../../../health/check.ts';
 import { listDetails } from '../../../health/details.ts';
 import { UNKNOWN_ACCOUNT } from '../outcomes/exchange.ts';
@@ -46,7 +45,7 @@ export const CLIENT_CHECK = check({
       if (reader && (await wasIssuedSince(reader, request)))
         refused.forget((each) => each === request);
     }
-    const groups = groupBy(refused.recent(nowMs), codeOf);
+    const groups = Map.groupBy(refused.recent(nowMs), codeOf);
     if (groups.size === 0) return [];
     const hasIssued = await attempts.hasIssued(clientHistory(reader, config.server.trustedProxies));
     return [...groups.values()].map((requests) => findingFor(requests, hasIssued, nowMs));

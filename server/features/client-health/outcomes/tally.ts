@@ -3,7 +3,6 @@
 
 import { putLatest } from '../../../../core/lib/bounded-map.ts';
 import { sanitizeLine } from '../../../../io/printable.ts';
-import { groupBy } from '../../../api/find.ts';
 
 export interface ClientFailure {
   readonly atMs: number;
@@ -138,6 +137,6 @@ export function isRecent(atMs: number, nowMs: number): boolean {
 
 /** The first failure with the most common cause. */
 export function mostCommon<T extends { readonly cause: string }>(failures: readonly T[]): T {
-  const groups = [...groupBy(failures, ({ cause }) => cause).values()];
+  const groups = [...Map.groupBy(failures, ({ cause }) => cause).values()];
   return groups.sort((a, b) => b.length - a.length)[0]![0]!;
 }

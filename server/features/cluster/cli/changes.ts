@@ -5,7 +5,7 @@ import type { NodeNames } from '../../../../core/gossip/contract.ts';
 import { type Explained, explanationText, withContext } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printable, quote } from '../../../../io/printable.ts';
-import { groupBy, type Page } from '../../../api/find.ts';
+import type { Page } from '../../../api/find.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { table } from '../../../cli/search-results.ts';
@@ -230,7 +230,7 @@ async function undoEach(
 ): Promise<readonly Change[]> {
   const chosen: Change[] = [];
   let disabled: string | undefined;
-  for (const group of groupBy(steps, ({ change }) => questionKey(change)).values()) {
+  for (const group of Map.groupBy(steps, ({ change }) => questionKey(change)).values()) {
     const { change, objection } = group[0]!;
     if (change.id === disabled) continue;
     if (objection !== undefined && values.has('yes')) {
@@ -283,7 +283,7 @@ async function undo(server: AdminServer, change: Change, context: Context): Prom
 
 async function fetchChanges(server: AdminServer, filters: Filters): Promise<readonly Change[]> {
   const changes: Change[] = [];
-  for (let after: string | null | undefined; after !== null; ) {
+  for (let after: string | null | undefined; after !== null;) {
     const page: Page<Change> = await callRoute(
       server,
       'GET /admin/changes',

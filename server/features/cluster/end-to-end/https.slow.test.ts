@@ -2,7 +2,7 @@
 
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { createServer } from 'node:https';
+import { createSecureServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
 import { test } from 'uvu';
@@ -31,7 +31,7 @@ async function called(port: number, root: string | undefined): Promise<string> {
   return (await promisify(execFile)(process.execPath, args, { env })).stdout.trim();
 }
 
-/** Runs with a TLS server that greets requests, and its root certificate. */
+/** Runs with a TLS server and its root certificate. Like most proxies, it prefers HTTP/2. */
 async function withServer(run: (port: number, root: string) => Promise<void>): Promise<void> {
   const directory = tempDir();
   const text = `[[ca]]\nkey_file = "${directory}/key.pem"\ncert_file = "${directory}/cert.pem"\n`;
@@ -42,23 +42,23 @@ async function withServer(run: (port: number, root: string) => Promise<void>): P
   const [ca] = config.ca;
   const authority = openCa(ca as Parameters<typeof openCa>[0], { nowMs: Date.now(), random });
   const identity = issueToServer(['https://localhost'], authority, 30, Date.now());
-  const server = createServer({ cert: identity.cert, key: identity.key }, (_, reply) => {
-    reply.end('hello');
+  const options = { cert: identity.cert, key: identity.key, allowHTTP1: true };
+  const server = createSecureServer(options, ({ httpVersion }, reply) => {
+    reply.end(`HTTP/${httpVersion}`);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   try {
     await run(port, ca!.rootCertFile);
   } finally {
-    server.closeAllConnections();
     server.close();
   }
 }
 
-test('a peer is served only if its certificate is trusted', async () => {
+test('a peer is called only if its certificate is trusted, and over HTTP/1.1', async () => {
   await withServer(async (port, root) => {
     assert.match(await called(port, undefined), /certificate/);
-    assert.is(await called(port, root), '200 hello');
+    assert.is(await called(port, root), '200 HTTP/1.1');
   });
 });
 

@@ -1,10 +1,9 @@
 // A token issuer on loopback, and a section that trusts it.
 
-import { type KeyObject, sign } from 'node:crypto';
+import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { newKeyPair } from '../../../../io/pki/crypto/key-pair.ts';
 
 export const PROFILE = `[profiles.providers.local]
 type = "builtin"
@@ -29,7 +28,7 @@ export function encode(value: object): string {
 }
 
 export class IssuerKey {
-  readonly #pair = newKeyPair('ec', { namedCurve: 'P-256' });
+  readonly #pair = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   readonly kid: string;
 
   constructor(kid: string) {

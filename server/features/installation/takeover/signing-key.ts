@@ -69,7 +69,7 @@ export async function findSigningKey(
 /** Returns an open key. Opening one can prove a guess wrong, so the choice is then made again. */
 async function pick(search: Search, found: readonly Candidate[]): Promise<Candidate> {
   const { folder } = search;
-  for (let candidates = found; ; ) {
+  for (let candidates = found; ;) {
     const { keys, isSure } = shortlist(folder, candidates, search.nowMs);
     if (keys.length === 0) {
       const fix = 'if it is elsewhere, name it with --from-key FILE';

@@ -138,7 +138,7 @@ async function findInLog(
 async function compare(config: AdminServer, options: AuditOptions): Promise<Compared> {
   const graceMs = GRACE_INTERVALS * config.mtc.checkpointIntervalSecs * 1000 + GRACE_MS;
   const compared = { found: 0, tooNew: 0, missing: [] as string[] };
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const wanted = new WantedEntries();
     const first: string = after;
     let last = first;
@@ -174,7 +174,7 @@ async function eachCertificate(
   beyond: string,
   visit: (certificate: KnownCertificate) => boolean,
 ): Promise<void> {
-  for (let after: string | null = beyond; after !== null; ) {
+  for (let after: string | null = beyond; after !== null;) {
     const query: { after?: string } = after === '' ? {} : { after };
     const page = await callRoute(config, 'GET /admin/log/certificates', query, 'certificates');
     for (const each of page.certificates) if (!visit(each)) return;

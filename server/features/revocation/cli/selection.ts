@@ -5,7 +5,6 @@
 import type { Advice } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printableData, quote, truncateList } from '../../../../io/printable.ts';
-import { groupBy } from '../../../api/find.ts';
 import type { AdminServer } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
 import { table } from '../../../cli/search-results.ts';
@@ -67,7 +66,7 @@ export function warnOfEnrolled(
   advice: Advice,
 ): void {
   const enrolled = items.filter(({ enrollment }) => enrollment);
-  const groups = groupBy(enrolled, ({ workload, person }) => {
+  const groups = Map.groupBy(enrolled, ({ workload, person }) => {
     if (person) return 'people';
     return workload ? 'workloads' : 'EST devices';
   });

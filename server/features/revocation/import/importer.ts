@@ -138,7 +138,7 @@ export class Importer {
   async #sendCrl(file: string, crl: string): Promise<boolean> {
     const { dryRun } = this.#summary;
     let hasInvalidEntry = false;
-    for (let offset = 0; ; ) {
+    for (let offset = 0; ;) {
       this.#draw(`CRL entries processed: ${offset}`);
       const input = { crl, offset, dryRun };
       const page = await callRoute(this.#server, 'POST /admin/import/crl', input, 'results');

@@ -33,7 +33,7 @@ export function importedRevocationsTask(reader: Reader): ClusterTask {
 }
 
 async function* unapplied(reader: Reader): AsyncGenerator<readonly ImportItem[]> {
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const serials: string[] = (await reader.rows(CANDIDATES, [after])).map(([id]) => String(id));
     const revoked = await loadRecords(reader, REVOKED_SERIAL.name, serials);
     const certificates = await loadRecords(reader, 'certificate', serials);

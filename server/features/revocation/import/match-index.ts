@@ -13,7 +13,6 @@ import type { UnappliedLine } from '../../../../core/features/revocation/index-l
 import { type Certificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
-import { groupBy } from '../../../api/find.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import { type IndexLine, mismatch, parseIndexLine, readableSubject } from './index-file.ts';
@@ -35,7 +34,7 @@ export async function matchIndex(
   const lines = texts.map((text) => orInvalid<IndexLine>('the line', () => parseIndexLine(text)));
   const keys = lines.flatMap(({ serial }) => (serial === undefined ? [] : serialKeys(serial)));
   const loaded = (await records.load(keys)).filter((record) => record !== undefined);
-  const stored = groupBy(loaded, ({ id }) => id);
+  const stored = Map.groupBy(loaded, ({ id }) => id);
   const own = ownCertificates(authorities);
   const issuers = knownIssuers(authorities);
   const compared = lines.map((line) =>

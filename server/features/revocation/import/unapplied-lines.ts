@@ -16,7 +16,6 @@ import { printable } from '../../../../io/printable.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import {
   formatCursor,
-  groupBy,
   loadRecords,
   type Page,
   type Position,
@@ -59,7 +58,7 @@ export function indexCheck(imports: ImportChecksum): Check {
         return previous ?? findAll(reader, authorities, nowMs);
       });
       const unexpired = lines.filter(({ notAfterMs }) => notAfterMs > nowMs);
-      return [...groupBy(unexpired, ({ ca }) => ca ?? '').values()].map(findingOf);
+      return [...Map.groupBy(unexpired, ({ ca }) => ca ?? '').values()].map(findingOf);
     },
   });
 }

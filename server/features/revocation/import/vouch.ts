@@ -7,7 +7,6 @@ import { VOUCH_PAGE } from '../../../../core/features/revocation/index-lines.ts'
 import { shortSerial } from '../../../../core/lib/serial.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, printableData } from '../../../../io/printable.ts';
-import { groupBy } from '../../../api/find.ts';
 import { type AdminServer, callRoute, requireAllowed } from '../../../cli/admin-client.ts';
 import {
   type Context,
@@ -38,7 +37,7 @@ export async function vouchForImports(values: OptionValues, context: Context): P
   if (dryRun) return finish(`would vouch for ${count}`);
   const question = `Vouch that the old CA has not revoked ${count}? Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was vouched for'))) return EXIT.failure;
-  const groups = groupBy(
+  const groups = Map.groupBy(
     certificates,
     ({ ca, importedAt }) => `${ca} ${timestampNode(importedAt)}`,
   );

@@ -1,9 +1,8 @@
 // Test devices and vendors: throwaway CAs, and attestation objects as Apple's and smallstep's
 // clients send them. Invariant: everything is valid unless a test overrides it.
 
-import { hash, type KeyObject, sign } from 'node:crypto';
+import { generateKeyPairSync, hash, type KeyObject, sign } from 'node:crypto';
 import { toUtf8 } from '../../../../../core/lib/bytes.ts';
-import { newKeyPair } from '../../../../../io/pki/crypto/key-pair.ts';
 import {
   bitString,
   boolean,
@@ -46,7 +45,7 @@ const YEAR_MS = 365 * 86_400_000;
 const ECDSA_WITH_SHA256 = sequence(objectIdentifier('1.2.840.10045.4.3.2'));
 
 export function newKeys(curve = 'P-256'): KeyPair {
-  return newKeyPair('ec', { namedCurve: curve });
+  return generateKeyPairSync('ec', { namedCurve: curve });
 }
 
 /** A self-signed CA. */

@@ -42,8 +42,7 @@ export async function tryLeaves(
   const after = buildAuthority(config, change.next);
   const root = change.changesRoot ? after.rootPem : before.rootPem;
   const name = trialName(before, after, change.ownName);
-  // Node 20 cannot verify ML-DSA.
-  if (!before.rootPem || !root || !name || after.keyType.startsWith('ml-dsa')) return;
+  if (!before.rootPem || !root || !name) return;
   const key = generateCaKey('ec:P-256', caContext.random);
   const csr = toBase64Url(makeCsr({ key, names: [name] }));
   const rejection = (issuer: CertificateAuthority, chainPem: string, rootPem: string) => {
