@@ -1,6 +1,6 @@
 // What each kind's journal rule puts back in force, as clients and operators see it after a restore.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LATTICES } from './crdt/lattice.ts';
@@ -182,10 +182,10 @@ test('after a key change, neither key has the account', () => {
   );
 });
 
-test('a real account key wins over the stand-in for it', () => {
+test('a real account key wins over the stand-in for it', async () => {
   const register = (value: JsonBody) => ({ version: 2, at: '000000000001-0000-a', value });
   const name = fc.stringMatching(/^[a-zA-Z]{1,10}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(name, fc.string()), (members) => {
       const real = register({ ...members, jwk: members, thumbprint: 'A', spkiHash: 'A' });
       assert.equal(LATTICES.last.join(register(LOST_KEY), real), real);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ChannelRefusal } from './refusal.ts';
@@ -29,12 +29,12 @@ test('a number that has left the window is rejected, but the last one inside is 
   assert.not(accepts(guard, 'a', 'x', 2));
 });
 
-test('no ordering of messages and boots accepts a duplicate or rejects a new highest number', () => {
+test('no ordering of messages and boots accepts a duplicate or rejects a new highest number', async () => {
   const message = fc.record({
     boot: fc.nat(WINDOWS * 3),
     number: fc.oneof(fc.integer({ min: 1, max: 6 }), fc.integer({ min: 1, max: 3 * WINDOW })),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(message, { maxLength: 400, size: 'max' }), (messages) => {
       const guard = new ReplayGuard();
       const accepted = new Map<number, number[]>();

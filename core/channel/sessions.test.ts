@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
@@ -266,7 +266,7 @@ test('a session key expires by either clock', () => {
   }
 });
 
-test('no request is accepted twice across restarts, removals and rekeys', () => {
+test('no request is accepted twice across restarts, removals and rekeys', async () => {
   const action = fc.oneof(
     { weight: 30, arbitrary: fc.constantFrom('sealed', 'fast', 'sync', 'deliver') },
     { weight: 10, arbitrary: fc.constantFrom('restart', 'rekey', 'confirm') },
@@ -301,7 +301,7 @@ test('no request is accepted twice across restarts, removals and rekeys', () => 
       }
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { seed: 1, numRuns: 200 });
   assert.equal([...verdicts].sort(), ['boot', 'no-fast-key', 'removed', 'replay', 'secret']);
 });
 

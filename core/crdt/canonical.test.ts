@@ -33,17 +33,17 @@ test('content that is not plain JSON within the bounds is refused', () => {
   for (const value of bad) assert.not.ok(isJson(value, BOUNDS), typeof value);
 });
 
-test('everything that JSON.parse can return is JSON, when it is small and has no __proto__', () => {
-  fc.assert(fc.property(json, (value) => assert.ok(isJson(value, { size: 1e6, depth: 9 }))));
+test('everything that JSON.parse can return is JSON, when it is small and has no __proto__', async () => {
+  await fc.assert(fc.property(json, (value) => assert.ok(isJson(value, { size: 1e6, depth: 9 }))));
 });
 
-test('canonical text round-trips and does not depend on member order', () => {
+test('canonical text round-trips and does not depend on member order', async () => {
   assert.is(
     canonical({ b: [1, { d: null, c: 'é' }], a: -0 }),
     '{"a":0,"b":[1,{"c":"é","d":null}]}',
   );
   assert.is(canonical({ 10: 1, 9: 2 } as Json), '{"10":1,"9":2}');
-  fc.assert(
+  await fc.assert(
     fc.property(json, (value) => {
       assert.ok(sameJson(JSON.parse(canonical(value)), value));
       assert.ok(estimateSize(value) >= 1);
@@ -51,8 +51,8 @@ test('canonical text round-trips and does not depend on member order', () => {
   );
 });
 
-test('values are the same exactly when their canonical texts are, and the order is total', () => {
-  fc.assert(
+test('values are the same exactly when their canonical texts are, and the order is total', async () => {
+  await fc.assert(
     fc.property(json, json, json, (a, b, c) => {
       assert.is(sameJson(a, b), canonical(a) === canonical(b));
       assert.is(compareJson(a, b) === 0, sameJson(a, b));
@@ -65,8 +65,8 @@ test('values are the same exactly when their canonical texts are, and the order 
   assert.not.ok(sameJson([1], { 0: 1 } as Json));
 });
 
-test('sorting members preserves the content, and JSON.stringify then gives the canonical text', () => {
-  fc.assert(
+test('sorting members preserves the content, and JSON.stringify then gives the canonical text', async () => {
+  await fc.assert(
     fc.property(json, (value) => {
       const sorted = inOrder(value);
       assert.ok(sameJson(value, sorted));

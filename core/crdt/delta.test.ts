@@ -119,13 +119,13 @@ test('sync requests and pages round-trip', () => {
   assert.equal(encodeDelta(decodeDelta(SCHEMA, encodeDelta(bare))!), encodeDelta(bare));
 });
 
-test('a page corrupted anywhere is rejected or still valid, and never throws', () => {
+test('a page corrupted anywhere is rejected or still valid, and never throws', async () => {
   const json = encodeDelta(PAGE);
   const values = fc
     .jsonValue({ maxDepth: 2 })
     .filter((value) => !JSON.stringify(value).includes('"__proto__"'))
     .map((value) => value as Json);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(60), values, (index, by) => {
       const { json: bad } = damaged(json, index, by);
       const page = decodeDelta(SCHEMA, bad);

@@ -45,9 +45,9 @@ const created = (digest: Digest, ...records: StoredRecord[]): Digest => {
   );
 };
 
-test('the digest depends on the contents, not on their history', () => {
+test('the digest depends on the contents, not on their history', async () => {
   const contents = fc.array(fieldsOf('account'), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(contents, contents, (before, after) => {
       let digest = created(EMPTY_DIGEST, ...before.map((fields, i) => operator(i, fields)));
       for (const [i, fields] of after.entries()) {

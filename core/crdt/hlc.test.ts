@@ -50,8 +50,8 @@ test('a stamp cannot be created with an invalid node ID', () => {
   assert.throws(() => nextTimestamp(HLC_ZERO, 1, 'a/b'), /node id/);
 });
 
-test('stamps sort by code unit as (ms, counter, node)', () => {
-  fc.assert(
+test('stamps sort by code unit as (ms, counter, node)', async () => {
+  await fc.assert(
     fc.property(moment, moment, (a, b) => {
       const byParts =
         a.ms - b.ms || a.counter - b.counter || (a.node < b.node ? -1 : a.node > b.node ? 1 : 0);
@@ -63,8 +63,8 @@ test('stamps sort by code unit as (ms, counter, node)', () => {
   );
 });
 
-test('every stamp of a node is greater than the one before, if its wall clock goes back a little', () => {
-  fc.assert(
+test('every stamp of a node is greater than the one before, if its wall clock goes back a little', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.nat(5), fc.nat(LEAD_MS))), (walls) => {
       let clock = { ms: 2, counter: 0xfffe };
       let previous = '';
@@ -78,8 +78,8 @@ test('every stamp of a node is greater than the one before, if its wall clock go
   );
 });
 
-test('a stamp has the time of the wall clock, whatever that has shown before', () => {
-  fc.assert(
+test('a stamp has the time of the wall clock, whatever that has shown before', async () => {
+  await fc.assert(
     fc.property(moment, fc.nat(2 ** 40), (clock, wallMs) => {
       const leadMs = timestampMs(nextTimestamp(clock, wallMs, 'n')[0]) - wallMs;
       assert.ok(leadMs >= 0 && leadMs <= LEAD_MS + 1);
@@ -113,9 +113,9 @@ test('the clock ignores a stamp that is far ahead, or older', () => {
   assert.is(observe(clock, stampOf({ ms: 999, counter: 9, node: 'x' }), 1000), clock);
 });
 
-test('following records is equivalent to observing each of their stamps', () => {
+test('following records is equivalent to observing each of their stamps', async () => {
   const registers = fc.array(fc.tuple(moment, fc.constantFrom('at', 'claimedAt', 'other')));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(registers), moment, fc.nat(9), (all, start, wallMs) => {
       const records = all.map((list) => ({
         fields: Object.fromEntries(list.map(([at, name], i) => [`f${i}`, { [name]: stampOf(at) }])),

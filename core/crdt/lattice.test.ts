@@ -53,8 +53,8 @@ test('every lattice rejects values that no honest node produces', () => {
 
 for (const [name, values] of Object.entries(VALUES)) {
   const lattice = LATTICES[name as 'max'];
-  test(`${name}: join is closed, commutative, idempotent and associative, and agrees with leq`, () => {
-    fc.assert(
+  test(`${name}: join is closed, commutative, idempotent and associative, and agrees with leq`, async () => {
+    await fc.assert(
       fc.property(values, values, values, (a, b, c) => {
         assert.ok(lattice.validate(a) && lattice.validate(lattice.join(a, b)), 'not valid');
         assert.ok(sameJson(lattice.join(a, b), lattice.join(b, a)), 'not commutative');
@@ -127,9 +127,9 @@ test('lease: a release is final for its claim, and does not release a winning ri
   assert.is(join(done, winner), winner);
 });
 
-test('opaque: an old node joins the fields of a newer one as the newer one does', () => {
+test('opaque: an old node joins the fields of a newer one as the newer one does', async () => {
   for (const name of ['max', 'first', 'last', 'set', 'lease'] as const) {
-    fc.assert(
+    await fc.assert(
       fc.property(VALUES[name]!, VALUES[name]!, (a, b) => {
         assert.ok(sameJson(LATTICES.opaque.join(a, b), LATTICES[name].join(a, b)));
       }),

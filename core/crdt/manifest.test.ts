@@ -178,11 +178,11 @@ test('a malformed manifest entry is reported by name', () => {
   }
 });
 
-test('whatever rows are lost, exactly the deleted records are gone in the end', () => {
+test('whatever rows are lost, exactly the deleted records are gone in the end', async () => {
   const ops = ['delete', 'edit', 'lose', 'purge', 'restart', 'page', 'page', 'page', 'all'];
   const step = fc.tuple(fc.constantFrom(...ops), fc.nat(2), fc.nat(9));
   const history = fc.array(step, { maxLength: 60, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(history, (steps) => {
       const cluster = withOperators(3, 'abcde');
       const live = new Set('abcde');

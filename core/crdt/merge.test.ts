@@ -29,8 +29,8 @@ for (const kind of [...KINDS, 'kind-of-tomorrow']) {
     );
   };
 
-  test(`${kind}: join is commutative, associative and idempotent`, () => {
-    fc.assert(
+  test(`${kind}: join is commutative, associative and idempotent`, async () => {
+    await fc.assert(
       fc.property(fields, fields, fields, (a, b, c) => {
         same(join(a, b), join(b, a), 'commutative');
         same(join(join(a, b), c), join(a, join(b, c)), 'associative');
@@ -40,8 +40,8 @@ for (const kind of [...KINDS, 'kind-of-tomorrow']) {
     );
   });
 
-  test(`${kind}: join is the least upper bound, and compare agrees with it`, () => {
-    fc.assert(
+  test(`${kind}: join is the least upper bound, and compare agrees with it`, async () => {
+    await fc.assert(
       fc.property(fields, fields, fields, (a, b, c) => {
         const joined = join(a, b);
         const isBelow = (x: Fields, y: Fields): boolean => {
@@ -58,8 +58,8 @@ for (const kind of [...KINDS, 'kind-of-tomorrow']) {
     );
   });
 
-  test(`${kind}: the join of two valid records is valid`, () => {
-    fc.assert(
+  test(`${kind}: the join of two valid records is valid`, async () => {
+    await fc.assert(
       fc.property(fields, fields, (a, b) => {
         assert.is(SCHEMA.malformed(kind, 'id', a), undefined);
         assert.is(SCHEMA.malformed(kind, 'id', join(a, b)), undefined);
@@ -68,8 +68,8 @@ for (const kind of [...KINDS, 'kind-of-tomorrow']) {
     );
   });
 
-  test(`${kind}: no merge moves a status ladder backwards`, () => {
-    fc.assert(
+  test(`${kind}: no merge moves a status ladder backwards`, async () => {
+    await fc.assert(
       fc.property(fields, fields, (a, b) => {
         const joined = join(a, b);
         if (SCHEMA.isDeletable(kind) && 'deleted' in joined) return;

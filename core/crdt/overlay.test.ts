@@ -47,8 +47,8 @@ function entriesOf(vector: VersionVector): readonly (readonly [string, number])[
   return [...vector].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-test('a layered vector behaves like the equivalent map', () => {
-  fc.assert(
+test('a layered vector behaves like the equivalent map', async () => {
+  await fc.assert(
     fc.property(twin, ({ layered, plain }) => {
       assert.is(layered.size, plain.size);
       assert.equal(entriesOf(layered), entriesOf(plain));
@@ -67,9 +67,9 @@ test('a layered vector behaves like the equivalent map', () => {
   );
 });
 
-test('operations on two vectors do not depend on their layers', () => {
+test('operations on two vectors do not depend on their layers', async () => {
   const copy = (vector: VersionVector): VersionVector => new Map(vector);
-  fc.assert(
+  await fc.assert(
     fc.property(twin, twin, (one, other) => {
       const [a, b, c, d] = [one.layered, other.layered, copy(one.plain), copy(other.plain)];
       assert.equal([coversAll(a, b), coversAll(b, a)], [naiveCovers(c, d), naiveCovers(d, c)]);

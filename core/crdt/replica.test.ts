@@ -203,15 +203,15 @@ const steps = fc.array(
 );
 const history = fc.tuple(fc.integer({ min: 2, max: 4 }), fc.constantFrom(1, 2, 3, 50), steps);
 
-test('replicas never cover what they do not hold, and converge', () => {
-  fc.assert(
+test('replicas never cover what they do not hold, and converge', async () => {
+  await fc.assert(
     fc.property(history, (drawn) => void run(...drawn)),
     runs(250),
   );
 });
 
 // Uses a fixed seed, so that it passes regardless of --seed and --runs.
-test('random histories reach every interesting state', () => {
+test('random histories reach every interesting state', async () => {
   const missing = new Set([
     'agreed',
     'counted',
@@ -224,7 +224,7 @@ test('random histories reach every interesting state', () => {
     'restored',
     'settled',
   ]);
-  for (const drawn of fc.sample(history, { numRuns: 250, seed: 42 })) {
+  for (const drawn of await fc.sample(history, { numRuns: 250, seed: 42 })) {
     for (const name of run(...drawn).reached) missing.delete(name);
     if (missing.size === 0) break;
   }

@@ -44,8 +44,8 @@ test('input that vectorToJson could not have produced is rejected', () => {
     assert.is(vectorFromJson(json), undefined, JSON.stringify(json)?.slice(0, 60));
 });
 
-test('a vector round-trips and has a single wire encoding', () => {
-  fc.assert(
+test('a vector round-trips and has a single wire encoding', async () => {
+  await fc.assert(
     fc.property(vector, (v) => {
       const shuffled = new Map([...v].reverse());
       assert.equal(vectorToJson(v), vectorToJson(shuffled));
@@ -54,8 +54,8 @@ test('a vector round-trips and has a single wire encoding', () => {
   );
 });
 
-test('join and meet are the bounds, and equality agrees with covering', () => {
-  fc.assert(
+test('join and meet are the bounds, and equality agrees with covering', async () => {
+  await fc.assert(
     fc.property(vector, vector, vector, (a, b, c) => {
       const joined = joinVectors(a, b);
       assert.ok(coversAll(joined, a) && coversAll(joined, b));

@@ -205,8 +205,8 @@ const move = fc.record({
 /** A minimum length would keep a counterexample from shrinking. */
 const moves = fc.array(move, { maxLength: 300, size: 'max' });
 
-test('one sync per peer is in flight, vectors only grow, and a healed network converges', () => {
-  fc.assert(
+test('one sync per peer is in flight, vectors only grow, and a healed network converges', async () => {
+  await fc.assert(
     fc.property(cluster, moves, ({ names, fanOut, seed, hasMet }, script) => {
       const network = new Network(names, fanOut, seed);
       const expected = new Map<string, number>();

@@ -157,9 +157,9 @@ function play(world: World, script: readonly Move[]): void {
 
 type Move = typeof move extends fc.Arbitrary<infer T> ? T : never;
 
-test('requests follow the table, takeovers wait for the TTL, and epochs never go back', () => {
+test('requests follow the table, takeovers wait for the TTL, and epochs never go back', async () => {
   let takeovers = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(clocks, moves, (clocks, script) => {
       const world = new World(clocks);
       play(world, script);
@@ -170,8 +170,8 @@ test('requests follow the table, takeovers wait for the TTL, and epochs never go
   assert.ok(takeovers > 0);
 });
 
-test('once messages flow, exactly one node holds a lease that its holder abandoned', () => {
-  fc.assert(
+test('once messages flow, exactly one node holds a lease that its holder abandoned', async () => {
+  await fc.assert(
     fc.property(clocks, moves, fc.nat(STEP_MS), (clocks, script, delayMs) => {
       const world = new World(clocks);
       play(world, script);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -66,8 +66,8 @@ test('RFC 4648 §10: the test vectors, padded and unpadded', () => {
   });
 });
 
-test('both base64 alphabets match Node.js and round-trip', () => {
-  fc.assert(
+test('both base64 alphabets match Node.js and round-trip', async () => {
+  await fc.assert(
     fc.property(anyBytes, (bytes) => {
       assert.is(toBase64Url(bytes), Buffer.from(bytes).toString('base64url'));
       assert.is(toBase64(bytes), Buffer.from(bytes).toString('base64'));
@@ -77,9 +77,9 @@ test('both base64 alphabets match Node.js and round-trip', () => {
   );
 });
 
-test('any text is either rejected as base64url or is the canonical encoding of its bytes', () => {
+test('any text is either rejected as base64url or is the canonical encoding of its bytes', async () => {
   const nearly = fc.string({ unit: fc.constantFrom(...'ABQRabz019-_+/='), maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(nearly, anyText), (text) => {
       const bytes = fromBase64Url(text);
       if (bytes !== undefined) assert.is(toBase64Url(bytes), text);
@@ -97,11 +97,11 @@ test('RFC 3629 §3: overlong forms, surrogates, stray and missing octets are ref
   for (const hex of malformed) assert.is(fromUtf8(fromHex(hex)!), undefined, hex);
 });
 
-test('UTF-8 matches Node.js in both directions, lone surrogates becoming U+FFFD', () => {
+test('UTF-8 matches Node.js in both directions, lone surrogates becoming U+FFFD', async () => {
   const codeUnits = fc
     .array(fc.oneof(fc.integer({ min: 0, max: 0x7f }), fc.integer({ min: 0, max: 0xffff })))
     .map((units) => String.fromCharCode(...units));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(codeUnits, anyText), (text) => {
       assert.equal(toUtf8(text), Uint8Array.from(Buffer.from(text, 'utf8')));
       assert.is(fromUtf8(toUtf8(text)), Buffer.from(text, 'utf8').toString('utf8'));
@@ -109,7 +109,7 @@ test('UTF-8 matches Node.js in both directions, lone surrogates becoming U+FFFD'
   );
 });
 
-test('bytes decode as UTF-8 exactly when the strict Node.js decoder accepts them', () => {
+test('bytes decode as UTF-8 exactly when the strict Node.js decoder accepts them', async () => {
   const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
   const edges = fc.constantFrom(
     0x41,
@@ -126,7 +126,7 @@ test('bytes decode as UTF-8 exactly when the strict Node.js decoder accepts them
     0xf4,
   );
   const nearly = fc.array(edges, { maxLength: 6 }).map((list) => Uint8Array.from(list));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(nearly, anyBytes), (bytes) => {
       let expected: string | undefined;
       try {
@@ -146,7 +146,7 @@ test('text too long for a single call round-trips', () => {
   assert.is(fromUtf8(toUtf8(`${text}é`)), `${text}é`);
 });
 
-test('decoding base64url to text matches decoding its bytes, at any length, or fails entirely', () => {
+test('decoding base64url to text matches decoding its bytes, at any length, or fails entirely', async () => {
   const spelled = (text: string): string => toBase64Url(toUtf8(text));
   for (const broken of ['QQ=', 'a+bc', 'A', '_w', `${spelled('a'.repeat(20_000))}=`]) {
     assert.is(textFromBase64Url(broken), undefined, broken.slice(0, 20));
@@ -157,16 +157,16 @@ test('decoding base64url to text matches decoding its bytes, at any length, or f
   }
   // A longer, previously decoded value must not leak through.
   assert.is(textFromBase64Url(spelled('é')), 'é');
-  fc.assert(
+  await fc.assert(
     fc.property(anyBytes, (bytes) => {
       assert.is(textFromBase64Url(toBase64Url(bytes)), fromUtf8(bytes));
     }),
   );
 });
 
-test('hexadecimal refuses odd lengths and other characters, and reads both cases', () => {
+test('hexadecimal refuses odd lengths and other characters, and reads both cases', async () => {
   for (const text of ['0', 'abc', '0g', ' 0', '0x']) assert.is(fromHex(text), undefined, text);
-  fc.assert(
+  await fc.assert(
     fc.property(anyBytes, (bytes) => {
       assert.is(toHex(bytes), Buffer.from(bytes).toString('hex'));
       assert.equal(fromHex(toHex(bytes).toUpperCase()), bytes);

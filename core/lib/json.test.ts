@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { isJsonObject, readJson } from './json.ts';
@@ -80,9 +80,9 @@ test('RFC 7493 §2.1: NUL and lone surrogates are refused in values and in names
   assert.equal(readJson('"\\ud83d\\ude00\\u0001"', DEPTH), { ok: true, value: '😀\u0001' });
 });
 
-test('any output of JSON.stringify round-trips', () => {
+test('any output of JSON.stringify round-trips', async () => {
   const anyJson = fc.jsonValue({ maxDepth: 3, stringUnit: 'binary' });
-  fc.assert(
+  await fc.assert(
     fc.property(anyJson, fc.constantFrom(0, 2), (value, indent) => {
       const text = JSON.stringify(value, null, indent);
       const reading = readJson(text, 10);
@@ -93,9 +93,9 @@ test('any output of JSON.stringify round-trips', () => {
   );
 });
 
-test('a duplicate member is detected in any position', () => {
+test('a duplicate member is detected in any position', async () => {
   const members = fc.uniqueArray(fc.string({ maxLength: 6 }), { minLength: 1, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(members, fc.nat(), fc.nat(), (names, pick, index) => {
       const written = names.map((name) => `${JSON.stringify(name)}:{"v":"${'x:'.repeat(3)}"}`);
       const twice = [...written];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { matchSerial, serialOf } from './serial.ts';
@@ -8,8 +8,8 @@ test('text that is not hex, or has over 20 bytes, is not a serial number', () =>
     assert.is(serialOf(text), undefined, text);
 });
 
-test('every notation of a number gives the same serial number', () => {
-  fc.assert(
+test('every notation of a number gives the same serial number', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(0n, 2n ** 160n - 1n), fc.nat(5), (number, zeros) => {
       const hex = number.toString(16);
       const padded = '0'.repeat(zeros) + hex.toUpperCase();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Changes } from './commit-log.ts';
@@ -121,7 +121,7 @@ test('a held answer needs both its commit and its release, and waits for no late
   assert.equal(seen, ['early', 'late']);
 });
 
-test('in any schedule, effects follow their commits and sidecars, in order', () => {
+test('in any schedule, effects follow their commits and sidecars, in order', async () => {
   const move = fc.constantFrom('persist', 'vote', 'show', 'load', 'turn', 'commit', 'file');
   const property = fc.property(fc.array(move, { maxLength: 80, size: 'max' }), (moves) => {
     let [made, voted, committed, filed, shows, shown, landed] = [0, 0, 0, 0, 0, 0, 0];
@@ -157,7 +157,7 @@ test('in any schedule, effects follow their commits and sidecars, in order', () 
     }
     assert.equal([failures, shown, committed, filed], [[], shows, made, voted]);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.run();

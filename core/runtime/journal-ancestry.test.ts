@@ -1,6 +1,6 @@
 // The choice of journals, over random histories of backups, restores, renames and copies.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -174,7 +174,7 @@ class Site {
   }
 }
 
-function forHistories(kinds: readonly Kind[], check: (site: Site) => void): void {
+async function forHistories(kinds: readonly Kind[], check: (site: Site) => void): Promise<void> {
   const step = fc.record({
     kind: fc.constantFrom(...kinds),
     pick: fc.nat(11),
@@ -190,11 +190,11 @@ function forHistories(kinds: readonly Kind[], check: (site: Site) => void): void
       check(site);
     }
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 }
 
-test('backups, restores and renames keep every withdrawal that was not forgotten, in few files', () => {
-  forHistories(ORDINARY, ({ node, owed, forgotten }) => {
+test('backups, restores and renames keep every withdrawal that was not forgotten, in few files', async () => {
+  await forHistories(ORDINARY, ({ node, owed, forgotten }) => {
     assert.equal([...node.database.entries].sort(), [...owed].sort());
     assert.not(node.database.entries.some((entry) => forgotten.includes(entry)));
     assert.equal([node.held, node.isMissing], [[], false]);
@@ -202,21 +202,21 @@ test('backups, restores and renames keep every withdrawal that was not forgotten
   });
 });
 
-test('rehearsals change nothing of that', () => {
-  forHistories([...ORDINARY, ...COPIES], ({ node, owed }) => {
+test('rehearsals change nothing of that', async () => {
+  await forHistories([...ORDINARY, ...COPIES], ({ node, owed }) => {
     assert.equal([...node.database.entries].sort(), [...owed].sort());
     assert.not(node.database.entries.some(isRehearsed) || node.isMissing);
   });
 });
 
-test("whatever happens, a rehearsal's withdrawals are never replayed", () => {
-  forHistories([...ORDINARY, ...COPIES, ...DISASTERS], ({ node }) => {
+test("whatever happens, a rehearsal's withdrawals are never replayed", async () => {
+  await forHistories([...ORDINARY, ...COPIES, ...DISASTERS], ({ node }) => {
     assert.equal(node.database.entries.filter(isRehearsed), []);
   });
 });
 
-test('whatever happens, a withdrawal is in force or held, unless its journal was lost', () => {
-  forHistories([...ORDINARY, ...COPIES, ...DISASTERS], ({ node, owed }) => {
+test('whatever happens, a withdrawal is in force or held, unless its journal was lost', async () => {
+  await forHistories([...ORDINARY, ...COPIES, ...DISASTERS], ({ node, owed }) => {
     const known = union(node.database.entries, ...node.held.map(({ entries }) => entries));
     assert.equal(
       owed.filter((entry) => !known.includes(entry)),

@@ -1,6 +1,6 @@
 // The throttle's tokens, queue and counters. The slow tests check its effect on a cluster.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../lib/limits.ts';
@@ -11,7 +11,7 @@ import type { Memory } from './transaction.ts';
 const COUNTERS = ['x', 'y'];
 const newMemory = () => ({ slots: new Map() }) as unknown as Memory;
 
-test('after any work and a quiet time, the queue is empty and the bucket is exactly full', () => {
+test('after any work and a quiet time, the queue is empty and the bucket is exactly full', async () => {
   const step = fc.oneof(
     fc.record({
       owner: fc.constantFrom('a', 'b', 'c'),
@@ -62,7 +62,7 @@ test('after any work and a quiet time, the queue is empty and the bucket is exac
     );
     assert.is(admitted.length, LIMITS.throttleBurst);
   });
-  fc.assert(property, runs(30));
+  await fc.assert(property, runs(30));
 });
 
 test.run();

@@ -2,7 +2,7 @@
 
 import dgram, { createSocket } from 'node:dgram';
 import { EventEmitter, getEventListeners } from 'node:events';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseHostPort } from '../address.ts';
@@ -55,9 +55,9 @@ test('§4.1.4: compression pointers are followed, but loops are not', () => {
   assert.throws(() => readResponse(withCname('01 42 c024'), 'a.test'), /EBADRESP/);
 });
 
-test('property: whatever follows the header, there is a response or a DnsError', () => {
+test('property: whatever follows the header, there is a response or a DnsError', async () => {
   const byte = fc.oneof(fc.constantFrom(0, 1, 2, 5, 0xc0, 12), fc.nat(255));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(byte, { maxLength: 80, size: 'max' }), (bytes) => {
       const message = Buffer.of(0, 0, 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0, 0, 0, 1, 0, 1, ...bytes);
       try {

@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runs } from '../../core/testing/property-runs.ts';
@@ -46,7 +46,7 @@ test('the backlog is bounded', () => {
 
 test('after any bursts, every request has started once and in order, and the slice is whole again', async () => {
   const bursts = fc.array(fc.array(fc.nat(2 * SLICE_MS)));
-  const property = fc.asyncProperty(bursts, async (bursts) => {
+  const property = fc.property(bursts, async (bursts) => {
     let [monoMs, sent, started] = [0, 0, 0];
     const pacer = new Pacer(() => monoMs);
     const send = (costMs: number): void => {

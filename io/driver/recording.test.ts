@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type RecordingLine, readRecordingLine, recordingText } from './recording.ts';
@@ -15,7 +15,7 @@ test('an unknown value encoding is rejected', () => {
   assert.throws(() => readRecordingLine('{"line":{"$secret":1}}'), /unknown type \$secret/);
 });
 
-test('the contents of a line round-trip', () => {
+test('the contents of a line round-trip', async () => {
   const leaf = fc.oneof(
     fc.string(),
     fc.double(),
@@ -38,7 +38,7 @@ test('the contents of a line round-trip', () => {
       { maxKeys: 4, noNullPrototype: true },
     ),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(value, (effects) => {
       const line = { line: 'done', keyed: [], effects, digest: '' } as unknown as RecordingLine;
       const back = readRecordingLine(recordingText(line));

@@ -91,9 +91,9 @@ const anyNetwork = fc
     return withoutHost({ prefix, bits: bits % (8 * prefix.length + 1) });
   });
 
-test('private addresses are probed only within the listed networks', () => {
+test('private addresses are probed only within the listed networks', async () => {
   const isService = (text: string): boolean => SERVICES.some(([address]) => address === text);
-  fc.assert(
+  await fc.assert(
     fc.property(privateAddress, fc.array(anyNetwork, { maxLength: 4 }), (address, named) => {
       fc.pre(!isService(address));
       const isNamed = named.some((network) => covers(network, ipToBytes(address)!));
@@ -103,9 +103,9 @@ test('private addresses are probed only within the listed networks', () => {
   );
 });
 
-test('a list of networks allows no more than allowing all, and no less than allowing none', () => {
+test('a list of networks allows no more than allowing all, and no less than allowing none', async () => {
   const address = fc.oneof(privateAddress, fc.ipV4(), fc.ipV6(), fc.constantFrom(...NEVER));
-  fc.assert(
+  await fc.assert(
     fc.property(address, fc.array(anyNetwork, { maxLength: 4 }), (text, named) => {
       const isProbed = checkAddress(text, named) === undefined;
       if (checkAddress(text, true) !== undefined) assert.is(isProbed, false);
@@ -115,14 +115,14 @@ test('a list of networks allows no more than allowing all, and no less than allo
   );
 });
 
-test('an IPv4 address embedded in IPv6 is checked against the IPv4 networks only', () => {
+test('an IPv4 address embedded in IPv6 is checked against the IPv4 networks only', async () => {
   const forms = [
     (hex: string) => `::ffff:${hex}`,
     (hex: string) => `::${hex}`,
     (hex: string) => `64:ff9b::${hex}`,
     (hex: string) => `2002:${hex}::1`,
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.ipV4(), fc.constantFrom(...forms), anyNetwork, (ipv4, form, network) => {
       const hex = Buffer.from(ipToBytes(ipv4)!).toString('hex').replace(/^..../, '$&:');
       // ::0.0.0.0/127 is the unspecified address and loopback.

@@ -8,7 +8,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runs } from '../../core/testing/property-runs.ts';
@@ -191,7 +191,7 @@ for (const [name, sweep] of [
 
 test('once its client has left, no response is in flight, not even a pipelined one', async () => {
   const paths = fc.array(fc.constantFrom('/answered', '/open'), { minLength: 1, maxLength: 12 });
-  const property = fc.asyncProperty(paths, async (paths) => {
+  const property = fc.property(paths, async (paths) => {
     const server = createServer(({ url }, reply) => url === '/answered' && reply.end());
     const [address, entries] = withEntryCount(() => listen(server, '127.0.0.1:0', 'listen_addr'));
     const client = connect(Number((await address).split(':')[1]), '127.0.0.1');

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runs } from '../../core/testing/property-runs.ts';
@@ -123,37 +123,34 @@ test('exactly the open requests and their bytes count, however the others have e
     size: fc.oneof(fc.integer({ min: 1, max: 30 }), fc.constantFrom(10, MAX_BODY, MAX_BODY + 1)),
   });
   const bytesOf = (uploads: readonly Upload[]) => uploads.reduce((sum, one) => sum + one.bytes, 0);
-  const property = fc.asyncProperty(
-    fc.array(step, { maxLength: 80, size: 'max' }),
-    async (steps) => {
-      const [intake, entries] = withEntryCount(() => new Intake(LIMITS));
-      const uploads: Upload[] = [];
-      for (const { event, address, index, size } of steps) {
-        const open = uploads.filter(({ isOpen }) => isOpen);
-        const from = (sender: string) => open.filter((each) => each.address === sender);
-        const upload = open[index] ?? uploads.at(-1);
-        if (event === 'open' || upload === undefined) {
-          const isFull = from(address).length === LIMITS.requestsOfOne;
-          uploads.push(new Upload(intake, address, size, isFull));
-        } else {
-          const own = LIMITS.bytesOfOne - bytesOf(from(upload.address));
-          upload.step(event, size, Math.min(own, LIMITS.bytes - bytesOf(open)));
-        }
-        await nextTurn();
-        for (const { outcome, expected, isOpen } of uploads)
-          assert.is(outcome, isOpen ? undefined : expected);
+  const property = fc.property(fc.array(step, { maxLength: 80, size: 'max' }), async (steps) => {
+    const [intake, entries] = withEntryCount(() => new Intake(LIMITS));
+    const uploads: Upload[] = [];
+    for (const { event, address, index, size } of steps) {
+      const open = uploads.filter(({ isOpen }) => isOpen);
+      const from = (sender: string) => open.filter((each) => each.address === sender);
+      const upload = open[index] ?? uploads.at(-1);
+      if (event === 'open' || upload === undefined) {
+        const isFull = from(address).length === LIMITS.requestsOfOne;
+        uploads.push(new Upload(intake, address, size, isFull));
+      } else {
+        const own = LIMITS.bytesOfOne - bytesOf(from(upload.address));
+        upload.step(event, size, Math.min(own, LIMITS.bytes - bytesOf(open)));
       }
-      for (const upload of uploads)
-        upload.step(upload.expected === 'working' ? 'fail' : 'close', 0, 0);
       await nextTurn();
-      assertEmpty(intake, LIMITS, addresses);
-      assert.is(entries(), 0, 'an address without requests must be forgotten');
-    },
-  );
+      for (const { outcome, expected, isOpen } of uploads)
+        assert.is(outcome, isOpen ? undefined : expected);
+    }
+    for (const upload of uploads)
+      upload.step(upload.expected === 'working' ? 'fail' : 'close', 0, 0);
+    await nextTurn();
+    assertEmpty(intake, LIMITS, addresses);
+    assert.is(entries(), 0, 'an address without requests must be forgotten');
+  });
   await fc.assert(property, runs(150));
 });
 
-test('a ticket can always give bytes back, and returns the rest even if they were refused', () => {
+test('a ticket can always give bytes back, and returns the rest even if they were refused', async () => {
   const sizes = fc.array(fc.nat(2 * LIMITS.bytes));
   const property = fc.property(sizes, (sizes) => {
     const intake = new Intake(LIMITS);
@@ -165,7 +162,7 @@ test('a ticket can always give bytes back, and returns the rest even if they wer
     ticket.release();
     assertEmpty(intake, LIMITS, ['a', 'b']);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.run();

@@ -1,6 +1,6 @@
 // The token buckets of the log lines that remote clients can cause.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { RateLimitedLog } from './rate-limited-log.ts';
@@ -8,7 +8,7 @@ import { RateLimitedLog } from './rate-limited-log.ts';
 const RATE = { burst: 3, pauseMs: 10, longestMs: 40, subjects: 3 };
 const QUIET_MS = (RATE.burst + 1) * RATE.longestMs;
 
-test('after any events and a quiet time, all are counted in a line, and each burst is whole again', () => {
+test('after any events and a quiet time, all are counted in a line, and each burst is whole again', async () => {
   const step = fc.oneof(fc.constantFrom(...'aaabcde'), fc.nat(QUIET_MS));
   const property = fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
     let [nowMs, unwritten] = [0, 0];
@@ -29,7 +29,7 @@ test('after any events and a quiet time, all are counted in a line, and each bur
     const lines = [...'abcde'].map((subject) => [...subject.repeat(5)].filter(add).length);
     assert.equal(lines, [3, 3, 3, 3, 0], 'subjects beyond the limit must share one burst');
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.run();

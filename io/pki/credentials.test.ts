@@ -168,11 +168,11 @@ opensslTest('a CSR, a Java keystore, an OpenSSH key and a directory are rejected
   );
 });
 
-test('format detection never throws, whatever the bytes', () => {
+test('format detection never throws, whatever the bytes', async () => {
   const nested = fc
     .uint8Array({ maxLength: 40 })
     .map((tail) => Uint8Array.of(0x30, tail.length, ...tail));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(nested, fc.uint8Array()), (bytes) => {
       knownDer(bytes);
       const all = Buffer.concat(splitDerValues(bytes));

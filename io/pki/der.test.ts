@@ -1,6 +1,6 @@
 // Tests of the DER encoders and the strict reader: known answers of X.690, refusals, properties.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { equalBytes, fromHex, toHex } from '../../core/lib/bytes.ts';
@@ -197,8 +197,8 @@ test('long lengths take as many octets as they need and no more', () => {
   }
 });
 
-test('property: integers round-trip', () => {
-  fc.assert(
+test('property: integers round-trip', async () => {
+  await fc.assert(
     fc.property(fc.bigInt({ min: 0n, max: 1n << 200n }), (number) => {
       const magnitude = readUnsigned(value(toHex(integer(number))), 'n');
       assert.is(BigInt(`0x${toHex(magnitude)}`), number);
@@ -206,10 +206,10 @@ test('property: integers round-trip', () => {
   );
 });
 
-test('property: object identifiers round-trip, whatever the size of their arcs', () => {
+test('property: object identifiers round-trip, whatever the size of their arcs', async () => {
   const arcs = fc.array(fc.bigInt({ min: 0n, max: 1n << 130n }), { maxLength: 6 });
   const second = fc.tuple(fc.integer({ min: 0, max: 2 }), fc.integer({ min: 0, max: 39 }));
-  fc.assert(
+  await fc.assert(
     fc.property(second, arcs, (roots, rest) => {
       const dotted = [...roots, ...rest].join('.');
       assert.is(readObjectIdentifier(value(toHex(objectIdentifier(dotted))), 'o'), dotted);
@@ -217,9 +217,9 @@ test('property: object identifiers round-trip, whatever the size of their arcs',
   );
 });
 
-test('property: times with four-digit years round-trip to the second', () => {
+test('property: times with four-digit years round-trip to the second', async () => {
   const range = { min: Date.UTC(1000, 0, 1), max: Date.UTC(9999, 11, 31) };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer(range), (unixMs) => {
       const seconds = Math.floor(unixMs / 1000) * 1000;
       assert.is(readTime(value(toHex(time(unixMs))), 't'), seconds);
@@ -228,8 +228,8 @@ test('property: times with four-digit years round-trip to the second', () => {
   );
 });
 
-test('property: named bits round-trip', () => {
-  fc.assert(
+test('property: named bits round-trip', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.integer({ min: 0, max: 40 })), (numbers) => {
       const sorted = [...numbers].sort((a, b) => a - b);
       assert.equal(readNamedBits(value(toHex(namedBits(numbers))), 'u'), sorted);
@@ -237,7 +237,7 @@ test('property: named bits round-trip', () => {
   );
 });
 
-test('property: encoder output re-encodes to itself', () => {
+test('property: encoder output re-encodes to itself', async () => {
   const bytes = fc.uint8Array({ maxLength: 200 });
   const tree = fc.letrec<{ node: Uint8Array }>((tie) => ({
     node: fc.oneof(
@@ -249,7 +249,7 @@ test('property: encoder output re-encodes to itself', () => {
       tie('node').map((node) => explicit(0, node)),
     ),
   })).node;
-  fc.assert(
+  await fc.assert(
     fc.property(tree, (encoded) => {
       assert.equal(reencode(encoded), encoded);
       assert.ok(isDer(encoded));
@@ -257,12 +257,12 @@ test('property: encoder output re-encodes to itself', () => {
   );
 });
 
-test('property: any bytes either throw a DerError or re-encode to themselves', () => {
+test('property: any bytes either throw a DerError or re-encode to themselves', async () => {
   const tags = fc.constantFrom(0x02, 0x03, 0x04, 0x06, 0x30, 0x31, 0x80, 0xa0, 0x17);
   const soup = fc.array(fc.oneof(tags, fc.integer({ min: 0, max: 12 }), fc.nat(255)), {
     maxLength: 40,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(soup, (octets) => {
       const bytes = Uint8Array.from(octets);
       try {

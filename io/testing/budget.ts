@@ -2,7 +2,7 @@
 // refusals, the whole capacity is free again, and no more than that. It observes only behavior.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as assert from 'uvu/assert';
 import { errorMessage } from '../../core/lib/errors.ts';
 import { runs } from '../../core/testing/property-runs.ts';
@@ -54,7 +54,7 @@ export async function assertBudgetIsRestored<const Shape>(
   ];
   let patienceMs = PATIENCE_MS;
   const steps = fc.array<Step<Shape>>(step, { maxLength: 30, size: 'max' });
-  const property = fc.asyncProperty(steps, async (steps) => {
+  const property = fc.property(steps, async (steps) => {
     const trial = new Trial<Shape>(patienceMs);
     const budget = await open(trial.hold);
     try {

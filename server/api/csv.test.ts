@@ -17,9 +17,9 @@ test('a value that looks like a formula gets an apostrophe', () => {
   assert.is(toCsv([['a-b@c']]), '\uFEFF"a-b@c"\r\n');
 });
 
-test('no value adds a row or a column, or starts a formula', () => {
+test('no value adds a row or a column, or starts a formula', async () => {
   const value = fc.string({ unit: fc.constantFrom(...'=+-@";, \t\r\n\0a\u202e') });
-  fc.assert(
+  await fc.assert(
     fc.property(value, (text) => {
       const csv = toCsv([[text, 'end']]);
       assert.match(csv, /^\uFEFF"(?:[^"\r\n\t]|"")*","end"\r\n$/);

@@ -1,6 +1,6 @@
 // Bodies and queries are parsed by their shape, or rejected with a fix.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { BadRequest, readBody, readQuery, type Shape } from './shape.ts';
@@ -84,9 +84,9 @@ test('query strings are converted to the types of the shape', () => {
   assert.is(refused('serial=a&page=1'), 'unknown query parameter "page"');
 });
 
-test('the output matches the shape for any input', () => {
+test('the output matches the shape for any input', async () => {
   const names = fc.constantFrom(...Object.keys(SHAPE), '__proto__', 'other');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(names, fc.jsonValue()), (body) => {
       let values: object;
       try {

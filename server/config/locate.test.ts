@@ -98,8 +98,8 @@ const { tree } = fc.letrec<{ tree: Record<string, unknown>; node: unknown }>((ti
   ),
 }));
 
-test('every key of a generated document is found', () => {
-  fc.assert(
+test('every key of a generated document is found', async () => {
+  await fc.assert(
     fc.property(tree, (document) => assertLocated(stringify(document))),
     RUNS,
   );
@@ -111,9 +111,9 @@ const piece = fc.oneof(
   fc.constantFrom('1', 'true', '"x"', '[1]', '{}', '{y=1}', '\na = 1', '\n[t]\n', '\n[[l]]\n'),
 );
 
-test('the scanner never throws, and locates everything that the parser accepts', () => {
+test('the scanner never throws, and locates everything that the parser accepts', async () => {
   const valid = { count: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 24 }), (pieces) => {
       const text = pieces.join('');
       indexToml(text);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { labelOf, readDatabaseUrl } from '../../io/store/database-url.ts';
@@ -31,7 +31,7 @@ test('a URL keeps the parts that identify the server', () => {
   }
 });
 
-test('no user name or password makes the password visible', () => {
+test('no user name or password makes the password visible', async () => {
   const unit = fc.constantFrom(...'@:/?#%&=[]{},.\\"\' \n1a', '%40', '://', 'ü');
   const awkward = fc.string({ unit, maxLength: 4 });
   const setting = fc.constantFrom(
@@ -43,7 +43,7 @@ test('no user name or password makes the password visible', () => {
     ['[server]\nvalidation_proxy', 'http'],
   );
   const path = fc.constantFrom('', '/db');
-  fc.assert(
+  await fc.assert(
     fc.property(setting, awkward, awkward, awkward, path, ([key, scheme], user, a, b, end) => {
       const url = `${scheme}://u${user}:${a}hunter2${b}@host${end}`;
       // A user name with one of these ends the authority: what follows is not a password.

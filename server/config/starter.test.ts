@@ -28,8 +28,8 @@ const home = process.cwd();
 test.before(() => process.chdir(tempDir()));
 test.after(() => process.chdir(home));
 
-test('any answers give a config that loads without warnings, and its commented settings load too', () => {
-  fc.assert(
+test('any answers give a config that loads without warnings, and its commented settings load too', async () => {
+  await fc.assert(
     fc.property(answers, (given) => {
       const text = starterConfig(given);
       const read = readConfig(text, 'akamu.toml');

@@ -204,7 +204,7 @@ function answers(t: string): readonly unknown[] {
   ];
 }
 
-test('untrusted text never becomes markup on any page', () => {
+test('untrusted text never becomes markup on any page', async () => {
   const pieces = fc.constantFrom(
     '<x-y>',
     '"',
@@ -219,7 +219,7 @@ test('untrusted text never becomes markup on any page', () => {
     '=',
   );
   const text = fc.array(pieces, { minLength: 1, maxLength: 12 }).map((each) => each.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(text, (t) => {
       const all = answers(t);
       const status = all.at(-1);
@@ -428,13 +428,13 @@ test("an operator who is limited to some CAs is not shown the default CA's name"
   assert.not.match(page({ cas: ['lab'] }), 'Secret CA');
 });
 
-test('the y axis of a chart has a few integer steps, and covers the tallest bar', () => {
+test('the y axis of a chart has a few integer steps, and covers the tallest bar', async () => {
   assert.equal([0, 3, 58].map(ticksFor), [
     [0, 1],
     [0, 1, 2, 3],
     [0, 20, 40, 60],
   ]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1e8), (max) => {
       const ticks = ticksFor(max);
       return ticks.length <= 5 && ticks.at(-1)! >= max && ticks.every(Number.isInteger);

@@ -11,9 +11,9 @@ const CHARACTERS: { readonly [entity: string]: string } = {
   '&#39;': "'",
 };
 
-test('interpolated text is escaped, both between tags and in attributes', () => {
+test('interpolated text is escaped, both between tags and in attributes', async () => {
   const text = fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('</p>', '"><b a="', '&lt;'));
-  fc.assert(
+  await fc.assert(
     fc.property(text, (before) => {
       const { markup } = html`<p title="${before}">${before}</p>`;
       const [, title, content] = /^<p title="([^"<>']*)">([^"<>']*)<\/p>$/.exec(markup)!;

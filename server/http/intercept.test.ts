@@ -3,7 +3,7 @@
 import { EventEmitter } from 'node:events';
 import type { Server } from 'node:http';
 import type { Server as TlsServer } from 'node:tls';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runs } from '../../core/testing/property-runs.ts';
@@ -70,7 +70,7 @@ test('however connections begin and end, none stays held, and no timer or listen
       // The rate limit of the warning keeps its subject.
       assert.is(entries(), events.includes('PROXY') ? 1 : 0);
     });
-    fc.assert(property, runs(50));
+    await fc.assert(property, runs(50));
   }));
 
 /** A port without a certificate, with one new connection. */

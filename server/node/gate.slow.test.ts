@@ -1,7 +1,7 @@
 // Name policy from the config file to the signer, through the real core, on every path of an order.
 
 import { hash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Policy } from '../../core/features/acme/policy.ts';
@@ -247,11 +247,11 @@ const PATHS: { readonly [path: string]: (sections: Sections, name: Name) => numb
 };
 
 for (const [title, signed] of Object.entries(PATHS)) {
-  test(`for any name policy, ${title} is signed exactly if the policy allows its name`, () => {
+  test(`for any name policy, ${title} is signed exactly if the policy allows its name`, async () => {
     const property = fc.property(fc.tuple(section, section, section), name, (sections, name) => {
       assert.is(signed(sections, name), Number(isAllowed(sections, name)));
     });
-    fc.assert(property, runs(title === 'a new order' ? 150 : 25));
+    await fc.assert(property, runs(title === 'a new order' ? 150 : 25));
   });
 }
 

@@ -43,13 +43,13 @@ test('a healed clock shows the correct time and runs at the correct rate', () =>
   assert.is(clock.now(2 * HOUR).monoMs - clock.now(HOUR).monoMs, 3_600_000);
 });
 
-test('the monotonic clock never goes backwards, and reaches each value when predicted', () => {
+test('the monotonic clock never goes backwards, and reaches each value when predicted', async () => {
   const act = fc.record({
     afterUs: fc.nat(10_000_000),
     what: fc.constantFrom('drift', 'leap', 'suspend', 'resume', 'wall'),
     by: fc.integer({ min: -900_000, max: 900_000 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(act, { maxLength: 20 }), fc.nat(100_000), (acts, aheadMs) => {
       const clock = fresh();
       let nowUs = 0;

@@ -29,8 +29,8 @@ test('nothing happens beyond the end', () => {
   assert.is(queue.nextUs, 11);
 });
 
-test('events fire in time order, and ties fire in scheduling order', () => {
-  fc.assert(
+test('events fire in time order, and ties fire in scheduling order', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(20), { maxLength: 60 }), (moments) => {
       const queue = new Queue();
       const seen: (readonly [number, number])[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { durationText, durationUs } from '../plan/text.ts';
@@ -125,7 +125,7 @@ test('a client is named by a letter and its number where nodes are named as well
   assert.is(link.delayUs, 1000);
 });
 
-test('any scenario round-trips', () => {
+test('any scenario round-trips', async () => {
   const text = fc.string({ unit: 'binary' }).filter((why) => why.trim() !== '');
   const golden = fc.record(
     {
@@ -151,7 +151,7 @@ test('any scenario round-trips', () => {
     .map(({ golden: kept, ...rest }) => {
       return kept === undefined ? rest : { ...rest, golden: kept as Golden };
     });
-  fc.assert(
+  await fc.assert(
     fc.property(scenarios, (drawn) => {
       // Strips the null prototypes that fast-check generates.
       const scenario: Scenario = JSON.parse(JSON.stringify(drawn));
@@ -163,8 +163,8 @@ test('any scenario round-trips', () => {
   );
 });
 
-test('durations round-trip without rounding', () => {
-  fc.assert(fc.property(fc.maxSafeInteger(), (us) => durationUs(durationText(us)) === us));
+test('durations round-trip without rounding', async () => {
+  await fc.assert(fc.property(fc.maxSafeInteger(), (us) => durationUs(durationText(us)) === us));
   assert.is(durationText(90_250_000), '1m30s250ms');
   assert.is(durationText(-86_400_000_000), '-1d');
   assert.is(durationUs('1h30m'), 5_400_000_000);

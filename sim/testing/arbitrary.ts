@@ -1,7 +1,7 @@
 // Random plans for property tests: any valid decision, any options within their bounds.
 // Invariant: every generated plan can be written as a scenario file.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CHALLENGE_TYPES } from '../../core/features/acme/contract/validation.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { DEFECTS } from '../features/acme/client/exchange-metadata.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Observation } from '../world/observation.ts';
@@ -95,11 +95,11 @@ test("the hash covers a step's effects and which of them became durable", () => 
   assert.is(step(1, 200), hashes[0]);
 });
 
-test('a planted divergence is located exactly, at any position', () => {
+test('a planted divergence is located exactly, at any position', async () => {
   const count = 2345;
   const plain = notes(count);
   const indexes = fc.integer({ min: 0, max: count - 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(indexes, fc.option(indexes), (index, later) => {
       const odd = new Map([[index, 'odd']]);
       if (later !== null && later > index) odd.set(later, 'odd too');
@@ -142,9 +142,9 @@ test('a run that depends on its plan alone passes the check', () => {
   assert.is(result.hash, recorder.hash.hex());
 });
 
-test('lines have fixed columns, at most 140 wide, without control characters', () => {
+test('lines have fixed columns, at most 140 wide, without control characters', async () => {
   const texts = fc.string({ maxLength: 300 });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.nat(), fc.nat(999_999), (text, atUs, index) => {
       const line = formatLine({ kind: 'note', atUs, node: 2, client: -1, text }, index, []);
       assert.ok(line.length <= 140, line);

@@ -50,9 +50,9 @@ function scan(rows: ReadonlyMap<string, StoredRecord>, wanted: Selection): reado
   return found.sort((a, b) => (a.id < b.id ? -1 : 1)).slice(0, wanted.limit);
 }
 
-test('indexed selections and ranges find what a scan of the whole table finds', () => {
+test('indexed selections and ranges find what a scan of the whole table finds', async () => {
   const change = fc.record({ put: fc.array(record, { maxLength: 12 }), remove: fc.array(record) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 5 }), selection, (changes, wanted) => {
       const disk = new Disk(SCHEMA);
       const rows = new Map<string, StoredRecord>();
@@ -74,9 +74,9 @@ test('indexed selections and ranges find what a scan of the whole table finds', 
   );
 });
 
-test('a backup does not see what is written after it was taken', () => {
+test('a backup does not see what is written after it was taken', async () => {
   const disk = new Disk(SCHEMA);
-  const [one, two] = fc.sample(record, { numRuns: 2 });
+  const [one, two] = await fc.sample(record, { numRuns: 2 });
   disk.apply({ ...NONE, records: [one!], metadata: new Map([['a', '1']]) });
   const image = disk.image();
   disk.apply({ ...NONE, records: [{ ...two!, id: 'z' }], metadata: new Map([['a', null]]) });

@@ -63,7 +63,7 @@ export interface ClusterSummary {
 
 /** Medians over the rounds and the peak memory, per kind of part. */
 export function summarizeCluster(parts: readonly ClusterPart[]): readonly ClusterSummary[] {
-  return Map.groupBy(parts, ({ name }) => name).map((group) => {
+  return Array.from(Map.groupBy(parts, ({ name }) => name).values(), (group) => {
     const middle = (read: (part: ClusterPart) => number): number => median(group.map(read));
     const count = ({ result }: ClusterPart): number => result.latenciesMs.length;
     const { name, nodes } = group[0]!;

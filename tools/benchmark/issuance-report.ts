@@ -46,7 +46,8 @@ const NOISY_PERCENT = 10;
 
 /** Medians over the rounds, per load and server, in the order of their first appearance. */
 export function summarize(parts: readonly Measured[]): readonly Summary[] {
-  return Map.groupBy(parts, (part) => `${part.load}\n${part.server}`).map(summaryOf);
+  const groups = Map.groupBy(parts, (part) => `${part.load}\n${part.server}`);
+  return Array.from(groups.values(), summaryOf);
 }
 
 /**
@@ -160,7 +161,7 @@ function pendingTable({ pending }: IssuanceResult): string {
     'CPU ms first',
     'CPU ms last',
   ];
-  const groups = Map.groupBy(pending, (cost) => cost.server);
+  const groups = [...Map.groupBy(pending, (cost) => cost.server).values()];
   const rows = groups.map((costs) => [
     `${costs[0]!.orders} pending`,
     costs[0]!.server,

@@ -45,11 +45,6 @@ test('figures have about three significant digits', () => {
   assert.is(mebibytes(3 * 1024 * 1024), '3.00');
 });
 
-test('groups keep the order in which their keys appeared', () => {
-  const groups = Map.groupBy(['b1', 'a1', 'b2'], (text) => text.slice(0, 1));
-  assert.equal(groups, [['b1', 'b2'], ['a1']]);
-});
-
 test('a table aligns two columns of text to the left and numbers to the right', () => {
   const rows = [
     ['load', 'who', 'n'],

@@ -1,7 +1,7 @@
 // Runs steps as fast-check commands on a new site, and has the judge check the CA after each.
 // Invariant: the search and a replay run a sequence in the same way.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { areTransient, unexpectedExits } from '../rig/failures.ts';
 import { freeStablePort } from '../rig/ports.ts';
 import type { Holder } from './holders/holder.ts';

@@ -1,7 +1,7 @@
 // Generates a sequence from a seed, and shrinks it if it fails.
 // Invariant: a shrunk sequence has been run, and failed in the same way as the original.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Result, type Runner, STEPS, toCommand } from './run.ts';
 import { SETUP_CHOICES, type Setup } from './sequence.ts';
 
@@ -30,7 +30,7 @@ export async function trySeed(run: Runner, seed: number, maxShrinkRuns: number):
   let best: Trial | undefined;
   const tried = new Set<string>();
   const sequences = fc.commands(commands, { maxCommands: MAX_COMMANDS, size: 'max' });
-  const property = fc.asyncProperty(setups, sequences, async (setup, sequence) => {
+  const property = fc.property(setups, sequences, async (setup, sequence) => {
     // fast-check proposes some candidates again after each success.
     const candidate = JSON.stringify([setup, [...sequence].map(String)]);
     if (tried.size > maxShrinkRuns || tried.has(candidate)) return true;
@@ -40,9 +40,12 @@ export async function trySeed(run: Runner, seed: number, maxShrinkRuns: number):
     best = trial;
     return trial.failure === undefined;
   });
-  const { errorInstance } = await fc.check(property, { seed, numRuns: 1, unbiased: true });
-  if (best === undefined) throw errorInstance;
-  return best;
+  try {
+    await fc.assert(property, { seed, numRuns: 1, plugins: [fc.unbiased()] });
+  } catch (error) {
+    if (best === undefined) throw (error as Error).cause;
+  }
+  return best!;
 }
 
 /** The default is the most common in the field, and the cheapest to run. */

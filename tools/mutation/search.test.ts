@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type Catches, type Check, search } from './search.ts';
@@ -33,7 +33,7 @@ async function catchesOf(kinds: readonly Kind[]): Promise<{ caught: number[]; ru
 
 test('exactly the mutants that fail a run on their own are caught', async () => {
   const kind = fc.constantFrom<Kind>('harmless', 'fatal', 'hiding', 'paired');
-  const property = fc.asyncProperty(fc.array(kind, { maxLength: 30 }), async (kinds) => {
+  const property = fc.property(fc.array(kind, { maxLength: 30 }), async (kinds) => {
     const fatal = [...kinds.keys()].filter((site) => kinds[site] === 'fatal');
     assert.equal((await catchesOf(kinds)).caught, fatal);
   });

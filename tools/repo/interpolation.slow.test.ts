@@ -1,7 +1,7 @@
 // The compiler accepts any value in a template literal, so an explanation that is used where a
 // string once was would be printed as "[object Object]".
 
-import { isTemplateSpan } from 'typescript/unstable/ast';
+import { isTemplateSpan } from 'typescript/ast';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findInSyntax } from './testing/syntax.ts';

@@ -1,10 +1,6 @@
 // Every regular expression in core/, io/ and server/ must run in linear time on any text.
 
-import {
-  isCallExpression,
-  isNewExpression,
-  isRegularExpressionLiteral,
-} from 'typescript/unstable/ast';
+import { isCallExpression, isNewExpression, isRegularExpressionLiteral } from 'typescript/ast';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findAttack } from './testing/backtracking.ts';

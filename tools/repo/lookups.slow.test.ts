@@ -7,8 +7,8 @@ import {
   isObjectLiteralExpression,
   type Node,
   SyntaxKind,
-} from 'typescript/unstable/ast';
-import { TypeFlags } from 'typescript/unstable/sync';
+} from 'typescript/ast';
+import { TypeFlags } from 'typescript/sync';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findInSyntax } from './testing/syntax.ts';

@@ -15,7 +15,7 @@ import { skip } from '${import.meta.resolve('../../core/testing/skip.js')}';`;
 const PASSING = `test('passes', () => {});`;
 const LAW = `import * as fc from '${import.meta.resolve('fast-check')}';
 import { runs } from '${import.meta.resolve('../../core/testing/property-runs.js')}';
-test('draws', () => console.log('\\ndrew', fc.sample(fc.nat(), runs(3)).join(' ')));`;
+test('draws', async () => console.log('\\ndrew', (await fc.sample(fc.nat(), runs(3))).join(' ')));`;
 
 function runOn(files: Record<string, string>, ...args: string[]) {
   const cwd = tempDir();
@@ -140,7 +140,7 @@ test('dozens of failed laws print the smallest counterexample, and a command tha
 test('a long counterexample is cut to one screen, unless --verbose is given', () => {
   const law = `${LAW}\nimport * as assert from 'uvu/assert';
     const long = fc.constant([...Array(1000).keys()]);
-    test('long', () => fc.assert(fc.asyncProperty(long, async (list) => assert.equal(list, []))));`;
+    test('long', () => fc.assert(fc.property(long, async (list) => assert.equal(list, []))));`;
   const files = { 'core/crdt/law.test.ts': law };
   const { stdout } = runOn(files);
   assertOneScreen(stdout);

@@ -15,9 +15,9 @@ test('neighboring files share a process', () => {
   ]);
 });
 
-test('every file runs once, and no batch exceeds its share by more than the longest file', () => {
+test('every file runs once, and no batch exceeds its share by more than the longest file', async () => {
   const seconds = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(seconds, fc.integer({ min: 1, max: 8 }), (secs, processes) => {
       const times = new Map(secs.map((each, index) => [`file-${index}`, each]));
       const batches = schedule([...times.keys()], times, processes);

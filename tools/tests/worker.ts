@@ -1,9 +1,9 @@
 // Runs a batch of test files with uvu, one after another: `worker.js OPTIONS_JSON FILE...`.
 // Invariant: uvu's totals end the output of each file; batch.ts splits the output there.
 
-import { register } from 'node:module';
+import { registerHooks } from 'node:module';
 import { resolve } from 'node:path';
-import { configureGlobal, readConfigureGlobal } from 'fast-check';
+import { beforeEach, configureGlobal, installGlobalPlugin } from 'fast-check';
 import { run } from 'uvu/run';
 import { compiledPath } from './files.ts';
 import type { WorkerOptions } from './options.ts';
@@ -14,9 +14,9 @@ declare const UVU_QUEUE: unknown[];
 
 const [options = '', ...files] = process.argv.slice(2);
 const { seed, runs, listsLaws, only }: WorkerOptions = JSON.parse(options);
-configureGlobal({ seed, reporter: reportProperty, ...(runs !== undefined && { numRuns: runs }) });
-if (only !== undefined)
-  register(`./only.js?${new URLSearchParams({ name: only })}`, import.meta.url);
+configureGlobal({ seed, ...(runs !== undefined && { numRuns: runs }) });
+installGlobalPlugin(() => ({ onAllRunsComplete: reportProperty }));
+if (only !== undefined) selectTest(only);
 
 let hasFailed = false;
 for (const file of files) {
@@ -30,13 +30,22 @@ process.exitCode = 0;
 // A failed test may have left a connection or a thread open, which would keep this process alive.
 if (hasFailed) process.stdout.write('', () => process.exit());
 
+/** uvu cannot select a test by name, so test files get only.ts in its place. */
+function selectTest(name: string): void {
+  const url = import.meta.resolve(`./only.js?${new URLSearchParams({ name })}`);
+  registerHooks({
+    resolve: (specifier, context, next) =>
+      next(specifier === 'uvu' && context.parentURL !== url ? url : specifier, context),
+  });
+}
+
 /** Makes each property test of the next file print a `law:` line, which main.ts collects. */
 async function countCases(): Promise<void> {
   // Without this, uvu would start the tests by itself.
   Object.assign(globalThis, { UVU_DEFER: 1 });
   const { test } = await import('uvu');
   let cases = 0;
-  configureGlobal({ ...readConfigureGlobal(), beforeEach: () => void cases++ });
+  installGlobalPlugin(beforeEach(() => void cases++));
   test.after.each(({ __test__: name }) => {
     if (cases > 0) console.log(`\nlaw: ${String(cases).padStart(7)} cases  ${name}`);
     cases = 0;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { defineEvents, event } from '../../lib/event.ts';
@@ -109,7 +109,7 @@ test('a restored node holds back its lines until it knows the end of its own cha
   assert.equal(events, ['after the backup', 'ca: took over what was signed for a CA']);
 });
 
-test('whatever the fields hold, a line is one line of JSON that released versions accept', () => {
+test('whatever the fields hold, a line is one line of JSON that released versions accept', async () => {
   const text = fc.oneof(
     fc.string({ unit: 'binary', maxLength: 500 }),
     fc.constant('\0'.repeat(9_999)),
@@ -123,7 +123,7 @@ test('whatever the fields hold, a line is one line of JSON that released version
     assert.ok(line.length <= AUDIT_LIMITS.auditLineLength && !/[\0\r\n]/.test(line));
     assert.is(JSON.parse(line).at, new Date(atMs).toISOString());
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('the log continues after a restart, and every node has it', () => {

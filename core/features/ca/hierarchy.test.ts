@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
@@ -52,7 +52,7 @@ test('a CA has the keys of its former IDs, each once, unless it was withdrawn un
   }
 });
 
-test('property: the order of the records changes nothing', () => {
+test('property: the order of the records changes nothing', async () => {
   const all = {
     issuers: [issuer('k1'), issuer('k2'), issuer('k3', { number: 1 })],
     chains: ['k0', 'k1', 'k1', 'k2', 'k2', 'k3'].map((key, n) => chain(key, `1${n}`)),
@@ -64,7 +64,7 @@ test('property: the order of the records changes nothing', () => {
     chains: shuffled(all.chains),
     revocations: shuffled(all.revocations),
   });
-  fc.assert(fc.property(records, (each) => assert.equal(keys(each), keys(all))));
+  await fc.assert(fc.property(records, (each) => assert.equal(keys(each), keys(all))));
 });
 
 test('only `superseded` spares a renewed key, and it cannot hide a compromise', () => {

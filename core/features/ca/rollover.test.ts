@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { activeIssuer, issuingFirst, PROPAGATION_MS } from './rollover.ts';
@@ -15,8 +15,8 @@ function rekeyed(added: readonly number[]) {
   return { generation: 0, successors };
 }
 
-test('property: the issuer is the latest key that was added at least two minutes ago', () => {
-  fc.assert(
+test('property: the issuer is the latest key that was added at least two minutes ago', async () => {
+  await fc.assert(
     fc.property(ADDED, TIME, (added, nowMs) => {
       const active = added.filter((ms) => nowMs - ms >= 120_000);
       assert.is(activeIssuer(rekeyed(added), nowMs).generation, active.length);
@@ -33,8 +33,8 @@ test('the next key takes over at once from one that is revoked or expired, and n
   assert.is(activeIssuer({ ...ca, successors }, 200_000).generation, 1);
 });
 
-test('property: a node that lacks the keys of the last two minutes makes the same choice', () => {
-  fc.assert(
+test('property: a node that lacks the keys of the last two minutes makes the same choice', async () => {
+  await fc.assert(
     fc.property(ADDED, TIME, (added, nowMs) => {
       const known = rekeyed(added.filter((ms) => ms <= nowMs - 120_000));
       assert.is(
@@ -45,8 +45,8 @@ test('property: a node that lacks the keys of the last two minutes makes the sam
   );
 });
 
-test('property: the policy lists the issuer first, then every other key in order', () => {
-  fc.assert(
+test('property: the policy lists the issuer first, then every other key in order', async () => {
+  await fc.assert(
     fc.property(ADDED, TIME, (added, nowMs) => {
       const ca = rekeyed(added);
       const [first, ...rest] = issuingFirst(ca, nowMs);

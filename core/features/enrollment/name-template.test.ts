@@ -177,7 +177,7 @@ const value = fc.oneof(
   fc.jsonValue({ maxDepth: 1 }) as fc.Arbitrary<Json>,
 );
 
-test('whatever the claims, a name has the structure of its template', () => {
+test('whatever the claims, a name has the structure of its template', async () => {
   let issued = 0;
   const claims = fc.record({ a: value, b: value, c: value });
   const law = fc.property(templates, claims, (written, sent) => {
@@ -193,11 +193,11 @@ test('whatever the claims, a name has the structure of its template', () => {
     assert.match(name.value.value, new RegExp(`^${pattern}$`));
     assert.not.match(name.value.value, /\/\.{1,2}(?:\/|$)|[^:]\/\//);
   });
-  fc.assert(law, runs(2_000));
+  await fc.assert(law, runs(2_000));
   assert.ok(issued > 0, 'some claims must fit');
 });
 
-test('within one template, different values never give the same name', () => {
+test('within one template, different values never give the same name', async () => {
   const plain = ['x', 'X', '-', '.', 'x.x', 'x-x', 'x/x', 'x/', 'x/x/x', 'x@example.test'];
   const law = fc.property(
     templates,
@@ -217,10 +217,10 @@ test('within one template, different values never give the same name', () => {
       assert.is(new Set(names).size, names.length);
     },
   );
-  fc.assert(law, runs(150));
+  await fc.assert(law, runs(150));
 });
 
-test('different mailboxes never share a name', () => {
+test('different mailboxes never share a name', async () => {
   const domains = ['work.test', 'WORK.test', 'wor\u212a.test', 'x.work.test', 'work.test.'];
   const users = fc.array(text("kK\u212a'+. @", 1), { minLength: 1, maxLength: 30 });
   const written = fc.constantFrom(AT_WORK, 'email:x.{a:user}-x@work.test');
@@ -239,7 +239,7 @@ test('different mailboxes never share a name', () => {
       }
     }
   });
-  fc.assert(law, runs(200));
+  await fc.assert(law, runs(200));
   assert.ok(issued > 0, 'some addresses must fit');
 });
 

@@ -127,9 +127,9 @@ function predict(rig: Rig, policy: Policy, serial: string, keyType: string) {
   return refusalOf(source, nextRenewal(source, rig.record('certificate', serial))!, () => keyType);
 }
 
-test('a device is refused exactly when the prediction says so, and never under an unchanged policy', () => {
+test('a device is refused exactly when the prediction says so, and never under an unchanged policy', async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(holder, rarely(settings), settings, ({ kid, label, ...csr }, before, after) => {
       const rig = openRig();
       const wanted = { ...csr, commonName: csr.names.at(-1)! };
@@ -150,7 +150,7 @@ test('a device is refused exactly when the prediction says so, and never under a
   assert.equal([...seen].sort(), ['badCSR', 'invalidProfile', 'rejectedIdentifier', 'renews']);
 });
 
-test('so is an ACME client of the main directory, unless it requests a profile and another is imposed', () => {
+test('so is an ACME client of the main directory, unless it requests a profile and another is imposed', async () => {
   const hosts = fc.subarray(NAMES.slice(0, 3), { minLength: 1 });
   const requested = fc.constantFrom(undefined, ...PROFILES);
   const order = (client: Client, names: string[], profile: string | undefined): Reply => {
@@ -160,7 +160,7 @@ test('so is an ACME client of the main directory, unless it requests a profile a
     if (body['status'] === 'pending') client.prove(body);
     return client.finalize(body);
   };
-  fc.assert(
+  await fc.assert(
     fc.property(hosts, requested, settings, (names, profile, after) => {
       const rig = openRig();
       const client = new Client(rig);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sha256 } from '../../../io/pki/crypto/primitives.ts';
@@ -45,7 +45,7 @@ test('the entry of an ordinary certificate has the hash of its signed part in an
   }
 });
 
-test('entries round-trip, and each has a unique encoding', () => {
+test('entries round-trip, and each has a unique encoding', async () => {
   const octets = fc.uint8Array({ maxLength: 40 });
   const extension = fc.record({ type: fc.nat(65_535), data: octets });
   const extensions = fc
@@ -55,8 +55,8 @@ test('entries round-trip, and each has a unique encoding', () => {
     const entry: LogEntry = { extensions: some.map((each) => ({ ...each })), type: 1, data };
     assert.equal(readEntry(encodeEntry(entry)), entry);
   });
-  fc.assert(property, { numRuns: 100 });
-  fc.assert(
+  await fc.assert(property, { numRuns: 100 });
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 24 }), (bytes) => {
       const read = readEntry(bytes);
       if (read !== undefined) assert.equal(encodeEntry(read), bytes);

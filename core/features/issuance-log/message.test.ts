@@ -89,7 +89,7 @@ test('messages round-trip, and a ballot always belongs to its sender', () => {
   assert.equal(read.question, { kind: 'promise', place: 250, ballot: { epoch: 3, node: 'b' } });
 });
 
-test('any peer request gets exactly one response, and the node keeps running', () => {
+test('any peer request gets exactly one response, and the node keeps running', async () => {
   const rig = new Rig({ node: 'a', policy: { log: LOG } });
   rig.advance(1000);
   let exchange = 0;
@@ -105,7 +105,7 @@ test('any peer request gets exactly one response, and the node keeps running', (
       batch: fc.constantFrom<Json>(BATCH as never, null),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(request, (question) => {
       rig.outbox.length = 0;
       rig.submit(incomingPoll(++exchange, 'b', question as Json));

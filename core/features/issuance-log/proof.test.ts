@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { equalBytes } from '../../lib/bytes.ts';
@@ -47,8 +47,8 @@ function altered(proof: Proof, at: number): readonly Proof[] {
   ];
 }
 
-test('property: an inclusion proof gives the hash of its subtree, and no altered one does', () => {
-  fc.assert(
+test('property: an inclusion proof gives the hash of its subtree, and no altered one does', async () => {
+  await fc.assert(
     fc.property(subtrees, fc.nat(), fc.nat(SIZE - 1), (subtree, inside, at) => {
       assert.ok(isSubtree(subtree));
       const hash = subtreeHash(log, subtree);
@@ -68,8 +68,8 @@ test('property: an inclusion proof gives the hash of its subtree, and no altered
   );
 });
 
-test('property: a consistency proof holds for its subtree and log, and no altered one does', () => {
-  fc.assert(
+test('property: a consistency proof holds for its subtree and log, and no altered one does', async () => {
+  await fc.assert(
     fc.property(subtrees, fc.nat(), fc.nat(SIZE - 1), (subtree, beyond, at) => {
       const size = subtree.end + (beyond % (SIZE - subtree.end + 1));
       const part = { ...subtree, hash: subtreeHash(log, subtree) };

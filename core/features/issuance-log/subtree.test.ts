@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { coveringSubtrees, isSubtree } from './subtree.ts';
@@ -29,9 +29,9 @@ test('a subtree begins at a multiple of its size, rounded up to a power of two',
   assert.not.ok(isSubtree({ start: large + 2 ** 32, end: large + 2 ** 33 + 1 }));
 });
 
-test('property: two subtrees cover any interval, and start only slightly before it', () => {
+test('property: two subtrees cover any interval, and start only slightly before it', async () => {
   const indexes = fc.oneof(fc.nat(100), fc.integer({ min: 0, max: 2 ** 48 - 1 }));
-  fc.assert(
+  await fc.assert(
     fc.property(indexes, indexes, (a, b) => {
       const [start, end] = [Math.min(a, b), Math.max(a, b)];
       const [left, right] = coveringSubtrees({ start, end });

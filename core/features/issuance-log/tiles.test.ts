@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sha256 } from '../../../io/pki/crypto/primitives.ts';
@@ -29,9 +29,9 @@ test('tlog-tiles, Partial Tiles: logs of 70,000 and 256 entries match the exampl
   assert.equal(widths(256), ['1 full', '1/0: 1']);
 });
 
-test('property: a log built incrementally has the same hash and tiles as one built at once', () => {
+test('property: a log built incrementally has the same hash and tiles as one built at once', async () => {
   const steps = fc.array(fc.integer({ min: 0, max: 300 }), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (lengths) => {
       const log = new MemoryTiles();
       for (const length of lengths) log.append(numbered(log.size, log.size + length));
@@ -44,9 +44,9 @@ test('property: a log built incrementally has the same hash and tiles as one bui
   );
 });
 
-test('property: tiles of a longer log give the hashes that the log had before', () => {
+test('property: tiles of a longer log give the hashes that the log had before', async () => {
   const log = new MemoryTiles().append(numbered(0, 1000));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 1000 }), (size) => {
       assert.equal(subtreeHash(log, { start: 0, end: size }), treeHash(numbered(0, size)));
     }),

@@ -1,6 +1,6 @@
 // Edits of one operator on two sides of a partition.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { registerValue } from '../../crdt/lattice.ts';
@@ -58,7 +58,7 @@ test('a limit set on one side does not undo a demotion on the other', () => {
   assert.equal([role, cas], ['auditor', ['lab']]);
 });
 
-test('each setting ends as the last edit of a side that changed it', () => {
+test('each setting ends as the last edit of a side that changed it', async () => {
   const edit = fc.oneof(
     fc.record({ role: fc.constantFrom('auditor' as const, 'ca_ra' as const) }),
     fc.record({ cas: fc.subarray(['internal', 'lab']) }),
@@ -78,7 +78,7 @@ test('each setting ends as the last edit of a side that changed it', () => {
       assert.ok(allowed.includes(String(result[setting])), `${setting} is ${result[setting]}`);
     }
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
 });
 
 test.run();

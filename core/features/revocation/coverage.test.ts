@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HLC_ZERO, nextTimestamp, timestampBound } from '../../crdt/hlc.ts';
@@ -126,8 +126,8 @@ const anyEvidence = fc.oneof(
   ),
 ) as fc.Arbitrary<Evidence>;
 
-test('the order of the evidence does not matter, and only a hold uncovers a certificate', () => {
-  fc.assert(
+test('the order of the evidence does not matter, and only a hold uncovers a certificate', async () => {
+  await fc.assert(
     fc.property(fc.array(anyEvidence, { maxLength: 6 }), anyEvidence, (some, more) => {
       const after = verdict([...some, more]);
       assert.is(verdict([more, ...some.toReversed()]), after);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type Direction, type OwnClock, PeerHealth } from './peer-health.ts';
@@ -228,7 +228,7 @@ test('a stored jump outlasts a restart of both nodes, until an operator confirms
   assert.equal(cluster.out, []);
 });
 
-test('after any jumps and restarts, some node is ready, and so is a majority that agrees', () => {
+test('after any jumps and restarts, some node is ready, and so is a majority that agrees', async () => {
   const change = fc.tuple(fc.nat(4), fc.constantFrom(0, 0, 20, 45, -100, 360, 9e5), fc.boolean());
   const property = fc.property(
     fc.integer({ min: 2, max: 5 }),
@@ -248,7 +248,7 @@ test('after any jumps and restarts, some node is ready, and so is a majority tha
       }
     },
   );
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 test('a peer is skewed for an hour after its clock was found over ten minutes off', () => {
@@ -278,7 +278,7 @@ test('a node without its signer relies on a peer only while that keeps saying it
   assert.is(clocks.takeProbe(cluster.now(0)), undefined);
 });
 
-test('nodes that lose their signers never all rely on each other', () => {
+test('nodes that lose their signers never all rely on each other', async () => {
   const node = fc.nat(2);
   const step = fc.tuple(fc.constantFrom('lose', 'regain', 'sync'), node, node);
   const holds = fc.property(fc.array(step, { size: 'medium' }), (steps) => {
@@ -292,7 +292,7 @@ test('nodes that lose their signers never all rely on each other', () => {
       assert.not.ok(cluster.nodes.every((clocks) => clocks.canPeerIssue(monoMs)));
     }
   });
-  fc.assert(holds, { seed: 1 });
+  await fc.assert(holds, { seed: 1 });
 });
 
 test.run();

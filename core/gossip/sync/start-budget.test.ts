@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../../lib/limits.ts';
@@ -19,11 +19,11 @@ function waits(timesMs: readonly number[]): readonly number[] {
   });
 }
 
-test('the free starts never wait, whatever the clock does', () => {
+test('the free starts never wait, whatever the clock does', async () => {
   const property = fc.property(fc.array(time, { maxLength: FREE, size: 'max' }), (timesMs) => {
     return waits(timesMs).every((waitMs) => waitMs === 0);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('with a stopped clock, every further start waits one interval', () => {
@@ -31,23 +31,23 @@ test('with a stopped clock, every further start waits one interval', () => {
   assert.equal(all.slice(FREE - 1), [0, INTERVAL_MS, INTERVAL_MS]);
 });
 
-test('no wait is longer than one interval, whatever the clock does', () => {
+test('no wait is longer than one interval, whatever the clock does', async () => {
   const property = fc.property(budget, time, (stored, nowMs) => {
     const { waitMs, started } = planStart(stored, nowMs);
     return waitMs >= 0 && waitMs <= INTERVAL_MS && started.creditMs >= 0;
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-test('a process that is killed while waiting keeps credit for the time waited', () => {
+test('a process that is killed while waiting keeps credit for the time waited', async () => {
   const property = fc.property(budget, time, fc.nat(INTERVAL_MS), (stored, nowMs, passedMs) => {
     const { waitMs, waiting } = planStart(stored, nowMs);
     assert.is(planStart(waiting, nowMs + passedMs).waitMs, Math.max(0, waitMs - passedMs));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-test('beyond the free starts, a node starts at most once per interval', () => {
+test('beyond the free starts, a node starts at most once per interval', async () => {
   const attempt = fc.record({ gapMs: fc.nat(INTERVAL_MS / 10), isKilledWaiting: fc.boolean() });
   const attempts = fc.array(attempt, { minLength: 2 * FREE, maxLength: 4 * FREE });
   const property = fc.property(time, time, attempts, (lastStartMs, idleMs, crashLoop) => {
@@ -64,7 +64,7 @@ test('beyond the free starts, a node starts at most once per interval', () => {
       assert.ok(starts <= FREE + (nowMs - beganMs) / INTERVAL_MS);
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.run();

@@ -170,10 +170,10 @@ test('a vector shared by many peers is stored once', () => {
   assert.is(all.of('b').encoder(sha256).knows.length, 1);
 });
 
-test('a vector decodes correctly or is resent, whatever was sent before', () => {
+test('a vector decodes correctly or is resent, whatever was sent before', async () => {
   const entry = fc.tuple(fc.nat(60), fc.integer({ min: 0, max: 3 }));
   const step = fc.record({ by: fc.boolean(), isLost: fc.boolean(), writes: fc.array(entry) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const a = new VectorCodec();
       const b = new VectorCodec();

@@ -25,8 +25,8 @@ test('an invalid network is rejected', () => {
   }
 });
 
-test('a network covers the addresses that share its first bits, and no other family', () => {
-  fc.assert(
+test('a network covers the addresses that share its first bits, and no other family', async () => {
+  await fc.assert(
     fc.property(network, network, fc.nat({ max: 128 }), (left, { prefix: other }, kept) => {
       // Random addresses rarely share a prefix, so copy the first `kept` bits.
       const address = left.prefix.map((byte, index) => {
@@ -41,8 +41,8 @@ test('a network covers the addresses that share its first bits, and no other fam
   );
 });
 
-test('a network round-trips as text, and clearing its host bits gives the same network', () => {
-  fc.assert(
+test('a network round-trips as text, and clearing its host bits gives the same network', async () => {
+  await fc.assert(
     fc.property(network, (any) => {
       assert.equal(parseNetwork(networkText(any)), any);
       const plain = withoutHost(any);

@@ -116,8 +116,8 @@ test('RFC 8949 appendix A: the examples', () => {
   }
 });
 
-test('every value round-trips, and has one encoding whatever the order of its members', () => {
-  fc.assert(
+test('every value round-trips, and has one encoding whatever the order of its members', async () => {
+  await fc.assert(
     fc.property(json, (value) => {
       const octets = encode(value);
       const back = decode(octets, { bytes: 1e6, depth: 20, values: 1e6 });
@@ -130,7 +130,7 @@ test('every value round-trips, and has one encoding whatever the order of its me
   assert.is(toHex(encode(-0)), '00');
 });
 
-test('any octets are refused or are the encoding of what they decode to', () => {
+test('any octets are refused or are the encoding of what they decode to', async () => {
   const octets = fc.oneof(
     fc.uint8Array({ maxLength: 12 }),
     fc.tuple(json, fc.nat(), fc.nat(255)).map(([value, index, octet]) => {
@@ -139,7 +139,7 @@ test('any octets are refused or are the encoding of what they decode to', () => 
       return damaged;
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(octets, (bytes) => {
       const value = decode(bytes, BOUNDS);
       if (value !== undefined) assert.equal(encode(value), bytes);

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ml_kem512 } from '@noble/post-quantum/ml-kem.js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fromBase64Url, toHex, toUtf8 } from '../../../core/lib/bytes.ts';
@@ -73,7 +73,7 @@ test('an envelope opens with the earlier of two keys', () => {
   assert.is(text(openEnvelope(ML_KEM_768, keys, sealed)), 'hello');
 });
 
-test('a signed message that is changed, truncated or extended anywhere is refused', () => {
+test('a signed message that is changed, truncated or extended anywhere is refused', async () => {
   const der = message(toUtf8('hello'));
   const opens = (bytes: Uint8Array): boolean => {
     try {
@@ -98,7 +98,7 @@ test('a signed message that is changed, truncated or extended anywhere is refuse
       .tuple(fc.nat(der.length - 1), fc.integer({ min: 1, max: 9 }))
       .map(([at, less]) => Buffer.concat([der.slice(0, at), der.slice(at + less)])),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(mutation, (bytes) => !opens(bytes)),
     { numRuns: 1_500 },
   );

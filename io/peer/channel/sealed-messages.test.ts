@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -234,8 +234,8 @@ test('compressed content that is not JSON, not UTF-8 or too deeply nested is rej
   }
 });
 
-test('any JSON that peers can send round-trips', () => {
-  fc.assert(
+test('any JSON that peers can send round-trips', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), (value) => {
       const text = JSON.stringify(value);
       for (const packed of [packText(text), packText(text, { ...QUICK, fromBytes: 0 })]) {

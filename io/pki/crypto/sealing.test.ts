@@ -45,7 +45,7 @@ test('sealing is deterministic, and a different content or context gets a differ
 });
 
 test('NIST SP 800-38D: another implementation opens it', async () => {
-  const sealed = seal(KEY, 'eab/one', SECRET);
+  const sealed = new Uint8Array(seal(KEY, 'eab/one', SECRET));
   const raw = createHmac('sha256', KEY).update('akamu sealing/encryption').digest();
   const key = await webcrypto.subtle.importKey('raw', raw, 'AES-GCM', false, ['decrypt']);
   const additionalData = new TextEncoder().encode('eab/one');

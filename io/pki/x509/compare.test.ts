@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { GENERAL_NAME } from '../../../core/lib/names/name-types.ts';
@@ -179,9 +179,9 @@ test('an issuer with the same name and another key is reported', () => {
   assertDiff(cert(), signedBy(2));
 });
 
-test('any extension equals itself, and its differences are printable', () => {
+test('any extension equals itself, and its differences are printable', async () => {
   const oids = fc.constantFrom(...Object.values(OID).filter((oid) => oid.startsWith('2.5.29')));
-  fc.assert(
+  await fc.assert(
     fc.property(oids, fc.uint8Array(), (oid, bytes) => {
       const contents = withExtension(oid, bytes);
       assertDiff(contents, contents);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { IdentifierType } from '../../../core/lib/names/identifier.ts';
@@ -20,7 +20,7 @@ const SAMPLES: { readonly [type in IdentifierType]: fc.Arbitrary<string> } = {
 const parsed = (der: Uint8Array) => new DerReader(der, 'a name').any('a name');
 
 for (const type of Object.keys(SAMPLES) as IdentifierType[]) {
-  test(`a name of type ${type} stays the same when it is parsed again or encoded`, () => {
+  test(`a name of type ${type} stays the same when it is parsed again or encoded`, async () => {
     const { read } = NAME_TYPES[type];
     const property = fc.property(SAMPLES[type], (text) => {
       const reading = read(text);
@@ -30,7 +30,7 @@ for (const type of Object.keys(SAMPLES) as IdentifierType[]) {
       if (isAltName(name)) assert.equal(readGeneralName(parsed(generalName(name)), 'it'), name);
       else assert.throws(() => generalName(name));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 }
 

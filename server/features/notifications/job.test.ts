@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import type { AddressInfo, Server } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
@@ -308,7 +308,7 @@ test('untrusted text in an email cannot inject a header, a recipient or markup',
   const nasty = fc.constantFrom('x\r\nBcc: evil@x', '\r\n.\r\nMAIL FROM:<a@b>', '=?utf-8?B?QQ==?=');
   const any = fc.oneof(text, nasty);
   await fc.assert(
-    fc.asyncProperty(any, fc.array(any, { maxLength: 3 }), async (title, lines) => {
+    fc.property(any, fc.array(any, { maxLength: 3 }), async (title, lines) => {
       const before = post.mails.length;
       await channel!.send(
         buildMessage('https://ca.test', [{ id: 'x', severity: 'error', title, lines }]),

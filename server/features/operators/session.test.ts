@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { CLOCK_GRACE_MS } from '../../../core/lib/time.ts';
@@ -10,11 +10,11 @@ const SESSION = { operator: 'jane', mark: 'm', sinceMs: 1_000, loginMs: 1_000, u
 const MINUTE = 60_000;
 const TIMES = { lockMs: 15 * MINUTE, ttlMs: 60 * MINUTE };
 
-test('a session that this cluster did not issue is rejected', () => {
+test('a session that this cluster did not issue is rejected', async () => {
   const sealed = sealSession(KEY, SESSION);
   assert.equal(openSession(KEY, sealed), SESSION);
   assert.is(openSession(new Uint8Array(32), sealed), undefined);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(sealed.length - 1),
       fc.string({ minLength: 1, maxLength: 1 }),

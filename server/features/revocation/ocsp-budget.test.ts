@@ -1,7 +1,7 @@
 // The three limits on OCSP: concurrent lookups, signing time and the size of the cache.
 
 import { hash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS, formatTime } from '../../../core/lib/time.ts';
@@ -99,7 +99,7 @@ test('each second has the whole signing time, for cacheable and for other respon
   const seconds = fc.array(fc.array(fc.boolean(), { maxLength: 26, size: 'max' }), {
     maxLength: 3,
   });
-  const property = fc.asyncProperty(seconds, async (seconds) => {
+  const property = fc.property(seconds, async (seconds) => {
     let [nowMs, serial] = [NOW_MS, 0];
     const responses = responsesOf(CA, { nowMs: () => nowMs });
     for (const nonces of seconds) {
@@ -127,7 +127,7 @@ test('the cache holds exactly the latest 16 MiB, even of responses that were sig
   const fitting = 3;
   const requests = [1, 2, 3, 4, 5].map((serial) => requestFor(ca, [serial]));
   const step = fc.tuple(fc.nat(requests.length - 1), fc.boolean());
-  const property = fc.asyncProperty(fc.array(step), async (steps) => {
+  const property = fc.property(fc.array(step), async (steps) => {
     let nowMs = NOW_MS;
     const responses = responsesOf(ca, { nowMs: () => (nowMs += 1_000) });
     const cached: number[] = [];

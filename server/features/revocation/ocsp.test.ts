@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { equalBytes } from '../../../core/lib/bytes.ts';
@@ -317,7 +317,7 @@ test('any bytes get a response or an error status', async () => {
   const request = requestFor(ca, [leaf.file], '-nonce');
   const change = fc.tuple(fc.nat(request.length - 1), fc.nat(255));
   await fc.assert(
-    fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 3 }), async (changes) => {
+    fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), async (changes) => {
       const bytes = Uint8Array.from(request);
       for (const [at, byte] of changes) bytes[at] = byte;
       const answer = await all.answer(bytes);

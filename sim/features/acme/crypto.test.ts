@@ -31,8 +31,8 @@ test('a key that is not a point on the curve is refused', () => {
   }
 });
 
-test('a digest is the same for a text and its UTF-8', () => {
-  fc.assert(
+test('a digest is the same for a text and its UTF-8', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme', maxLength: 40 }), fc.integer(), (text, salt) => {
       assert.equal(digestOf(text, salt), digestOf(toUtf8(text), salt));
     }),

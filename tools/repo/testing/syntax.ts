@@ -1,8 +1,8 @@
 // Walks the syntax trees of the shipped code in core/, io/ and server/.
 
 import { join, relative } from 'node:path';
-import type { Node } from 'typescript/unstable/ast';
-import { API, type Project } from 'typescript/unstable/sync';
+import type { Node } from 'typescript/ast';
+import { API, type Project } from 'typescript/sync';
 import * as assert from 'uvu/assert';
 import { ROOT, SHIPPED } from './sources.ts';
 
@@ -19,7 +19,7 @@ export function findInSyntax<T>(find: (node: Node, file: SourceFile) => T | unde
   try {
     const openProjects = ['core', 'io', 'server'].map((top) => join(ROOT, top, 'tsconfig.json'));
     const shipped = new Set(SHIPPED.map(({ path }) => join(ROOT, path)));
-    const projects = api.updateSnapshot({ openProjects }).getProjects();
+    const projects = api.createSnapshot({ openProjects }).getProjects();
     const files = projects.flatMap((project) => {
       return project.rootFiles
         .filter((name) => shipped.has(name))

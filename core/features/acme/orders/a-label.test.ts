@@ -1,5 +1,5 @@
 import { domainToASCII } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Client } from '../../../testing/client.ts';
@@ -17,9 +17,9 @@ test("RFC 5890 §2.3.2.1: Node's encodings of names in any script are A-labels",
   for (const label of ['www', 'a--b', 'xn-']) assert.is(aLabelError(label), undefined);
 });
 
-test('RFC 3492 §6.2: property: any text round-trips, and its label identifies it', () => {
+test('RFC 3492 §6.2: property: any text round-trips, and its label identifies it', async () => {
   const letters = fc.stringMatching(/^[a-zäöüéñαβγдж日本]{1,12}$/u);
-  fc.assert(
+  await fc.assert(
     fc.property(letters, (text) => {
       const label = domainToASCII(text);
       fc.pre(label !== '' && label.length < 64);

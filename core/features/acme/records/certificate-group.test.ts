@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64 } from '../../../lib/bytes.ts';
@@ -62,7 +62,7 @@ test('the issuer is found in a certificate without a version', () => {
   assert.not.equal(groupOf({ issuer: 2 }, []), groupOf({}));
 });
 
-test('any bytes have a group', () => {
+test('any bytes have a group', async () => {
   const bytes = fc.array(fc.constantFrom(0, 1, 2, 6, 0x30, 0x80, 0x82, 0xa3, 0xff), {
     maxLength: 60,
   });
@@ -70,7 +70,7 @@ test('any bytes have a group', () => {
     const base64 = toBase64(Uint8Array.from(der(0x30, der(0x30, content))));
     return /^[0-9a-f]{16}$/.test(certificateGroups('default', base64).group);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
   assert.match(certificateGroups('default', 'not base64').group, /^[0-9a-f]{16}$/);
 });
 

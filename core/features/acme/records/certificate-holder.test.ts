@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fromBase64, toBase64, toUtf8 } from '../../../lib/bytes.ts';
@@ -7,14 +7,14 @@ import { holderOf } from './certificate-holder.ts';
 
 const read = (sample: HolderSample) => holderOf(holderDer(sample));
 
-test('damaged bytes never throw', () => {
+test('damaged bytes never throw', async () => {
   const sample = holderDer({ commonNames: [[0x1c, 0, 0, 0, 65]], purposes: ['clientAuth'] });
   const property = fc.property(fc.nat(), fc.nat(255), (at, byte) => {
     const bytes = fromBase64(sample)!;
     bytes[at % bytes.length] = byte;
     holderOf(toBase64(bytes));
   });
-  fc.assert(property, { numRuns: 2000 });
+  await fc.assert(property, { numRuns: 2000 });
   assert.equal(holderOf('not base64').commonNames, []);
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { StoredRecord } from '../../../crdt/record.ts';
@@ -20,9 +20,9 @@ function order(account: string, atMs: number, client?: string): StoredRecord {
 
 const at = (ms: number) => ({ wallMs: WALL_MS + ms, monoMs: ms });
 
-test('a client that waits as told stays within the hourly limit, and loses five minutes at most', () => {
+test('a client that waits as told stays within the hourly limit, and loses five minutes at most', async () => {
   const gaps = fc.array(fc.integer({ min: 0, max: 1_200_000 }), { minLength: 1, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(gaps, fc.integer({ min: 1, max: 7 }), (pauses, max) => {
       const rates = new Rates(10);
       const taken: number[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { first } from '../../../crdt/lattice.ts';
@@ -223,7 +223,7 @@ test('a validation by a disabled challenge type does not hide an earlier one', (
   assert.equal(client.order(['a.example.com']).body['authorizations'], one['authorizations']);
 });
 
-test('after any writes and evictions, an emptied index holds exactly its limit again', () => {
+test('after any writes and evictions, an emptied index holds exactly its limit again', async () => {
   const names = ['a', 'b', 'c'];
   const write = fc.tuple(fc.nat(8), fc.constantFrom('valid', 'valid', 'deactivated'), fc.nat(40));
   const property = fc.property(fc.array(write, { maxLength: 30, size: 'max' }), (writes) => {
@@ -237,7 +237,7 @@ test('after any writes and evictions, an emptied index holds exactly its limit a
       [...'wxyz'],
     );
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.run();

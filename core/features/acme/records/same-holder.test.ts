@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { CAROL, DAVE, holderSpec, type IssuedSample, WEB } from '../../../testing/holder-spec.ts';
@@ -125,7 +125,7 @@ test('a successor from before 0.7 renews by name, but is not treated as the same
   assert.ok(isRenewedBy(manual({ cn: 'Jo' }), manual({ cn: 'Jo', unit: 'New', isLegacy: true })));
 });
 
-test('people are the same holder if and only if their subjects and SANs are equal', () => {
+test('people are the same holder if and only if their subjects and SANs are equal', async () => {
   const person = fc.record(
     {
       cn: fc.constantFrom('carol', 'Dave Doe'),
@@ -144,7 +144,7 @@ test('people are the same holder if and only if their subjects and SANs are equa
       JSON.stringify(one) === JSON.stringify(other),
     );
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
 test('an additional common name means another manual holder, even if the subjects are unreadable', () => {
@@ -154,13 +154,13 @@ test('an additional common name means another manual holder, even if the subject
   assert.not(isSameHolder(unreadable({ mailbox }), unreadable({ mailbox, cn: 'Zoë' })));
 });
 
-test("any JSON can be read as a peer's list of predecessors", () => {
+test("any JSON can be read as a peer's list of predecessors", async () => {
   const property = fc.property(fc.jsonValue(), (renews) => {
     return predecessorsOf({ ...holderSpec('manual', WEB), renews }).every(
       (each) => typeof each === 'string',
     );
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.run();

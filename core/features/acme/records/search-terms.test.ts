@@ -67,7 +67,7 @@ test('a failure is indexed with its reason and time, and a success is not', () =
   assert.equal(terms('order', { made, status: 'valid' }), []);
 });
 
-test('any record from a peer yields a bounded number of short, timestamped terms', () => {
+test('any record from a peer yields a bounded number of short, timestamped terms', async () => {
   const json = fc.jsonValue({ maxDepth: 3 }) as fc.Arbitrary<Json>;
   const text = fc.oneof(fc.string({ unit: 'binary', maxLength: 400 }), json);
   const spec = fc.record({
@@ -84,7 +84,7 @@ test('any record from a peer yields a bounded number of short, timestamped terms
       return field.endsWith(':') ? term.startsWith(field) && term !== field : term === field;
     });
   };
-  fc.assert(
+  await fc.assert(
     fc.property(kind, spec, json, (of, value, contact) => {
       const fields = { made: at(value as Json), contact: at(contact), status: 'invalid' };
       const found = SCHEMA.kind(of)?.terms?.(fields) ?? [];

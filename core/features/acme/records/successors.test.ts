@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Successors } from './successors.ts';
 
 const NOW_MS = 6;
 
-test('a certificate is renewed if and only if a newer one expires later or is still valid', () => {
+test('a certificate is renewed if and only if a newer one expires later or is still valid', async () => {
   const issued = fc.record({
     serial: fc.constant(''),
     notBeforeMs: fc.nat(9),
@@ -20,7 +20,7 @@ test('a certificate is renewed if and only if a newer one expires later or is st
     assert.is(successors.hasRenewed(old, ['key']), expected);
     assert.not(successors.hasRenewed(old, ['other']));
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 test('a renewal on a node with a slow clock renews its predecessor, and not the reverse', () => {

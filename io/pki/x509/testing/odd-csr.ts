@@ -1,8 +1,8 @@
 // Builds CSRs with the oddities of real devices, and says what should become of each oddity.
 // Invariant: expectations are written out here, never computed by the code under test.
 
-import { generateKeyPairSync, sign } from 'node:crypto';
-import fc from 'fast-check';
+import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
+import * as fc from 'fast-check';
 import { GENERAL_NAME } from '../../../../core/lib/names/name-types.ts';
 import {
   bitString,
@@ -118,7 +118,8 @@ const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
 const ECDSA = sequence(encodedOid('ecdsaWithSha256'));
 const RSA = field(OID.sha256WithRsa, nullValue());
 
-type Signer = readonly [keys: typeof ec, algorithm: Uint8Array, hash: string, cause?: RegExp];
+type KeyPair = Readonly<Record<'publicKey' | 'privateKey', KeyObject>>;
+type Signer = readonly [keys: KeyPair, algorithm: Uint8Array, hash: string, cause?: RegExp];
 
 const ACCEPTED: readonly Signer[] = [
   [ec, ECDSA, 'sha256'],

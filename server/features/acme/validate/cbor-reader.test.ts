@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { CborError, type CborValue, readCbor } from './cbor-reader.ts';
@@ -59,8 +59,8 @@ test('truncated, indefinite, huge, deeply nested and unsupported items are rejec
   for (const [text, reason] of refused) assert.match(refusal(hex(text)), reason, text.slice(0, 40));
 });
 
-test('any bytes are decoded or rejected, and encoded values round-trip', () => {
-  fc.assert(
+test('any bytes are decoded or rejected, and encoded values round-trip', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (octets) => {
       assert.ok(refusal(octets) !== '');
       assert.equal(readCbor(Uint8Array.from(encodeCbor([octets]))), [octets]);

@@ -100,16 +100,16 @@ test('only in a trial do Caddy and Traefik listen on ports that need no root', (
   assert.match(traefikLines(production).join(), '":443"');
 });
 
-test('any path or URL is quoted as one shell word', () => {
+test('any path or URL is quoted as one shell word', async () => {
   const text = fc.string({ unit: 'binary', minLength: 1 }).filter((each) => !each.includes('\0'));
   // Use one shell for all cases: starting one takes longer than parsing a thousand words.
-  const words = fc.sample(text, { numRuns: 1000 });
+  const words = await fc.sample(text, { numRuns: 1000 });
   assert.equal(wordsOf(words.map(shellWord).join(' ')), words);
 });
 
-test('wrapping preserves a command, and fits 76 columns where possible', () => {
+test('wrapping preserves a command, and fits 76 columns where possible', async () => {
   const part = fc.stringMatching(/^[a-z-]{1,40}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { minLength: 1, maxLength: 12 }), (parts) => {
       const lines = commandLines(parts);
       assert.ok(lines.every((line) => line.length <= 76));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { splitNames } from './name-list.ts';
@@ -67,9 +67,9 @@ test('a URI in a list keeps its commas', () => {
     assert.equal(splitNames([names.join(separator)], true), names);
 });
 
-test('a list splits into its names, and splitting again changes nothing', () => {
+test('a list splits into its names, and splitting again changes nothing', async () => {
   const sans = fc.array(fc.constantFrom(...SANS));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...COMMON_NAMES, ...SANS),
       sans,

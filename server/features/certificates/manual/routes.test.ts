@@ -1,7 +1,7 @@
 // Sends odd CSRs through the admin API, and reads the certificates with OpenSSL's parser.
 
 import { X509Certificate } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toPem } from '../../../../io/pki/pem.ts';
@@ -84,7 +84,7 @@ test('an odd CSR is signed with every difference reported, or refused with its r
     const first = node.first.open(Date.now());
     const api = anonymous.as((await anonymous.ok('POST', '/admin/session', { first }))['token']);
     await fc.assert(
-      fc.asyncProperty(oddCsr, fc.constantFrom(...FORMATS), options, (csr, format, rest) => {
+      fc.property(oddCsr, fc.constantFrom(...FORMATS), options, (csr, format, rest) => {
         return check(api, csr, { csr: format(toPem('CERTIFICATE REQUEST', csr.der)), ...rest });
       }),
     );

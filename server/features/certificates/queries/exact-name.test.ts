@@ -1,6 +1,6 @@
 // Searches by exact name, on each database.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { wholeNamesOf } from '../../../../core/features/acme/records/records.ts';
@@ -45,10 +45,10 @@ async function assertSelects(database: Database, rows: readonly (readonly string
   }
 }
 
-test('each whole name of a certificate finds it in the index, and matches it', () => {
+test('each whole name of a certificate finds it in the index, and matches it', async () => {
   const pieces = [...'aB.:@*" ßİΣü\u0308\u200b\0', 'Ã¼', 'CN=', 'urn:', 'xn--', '::1', LONG];
   const text = fc.array(fc.constantFrom(...pieces)).map((parts) => parts.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (commonName, email) => {
       const record = imported(1, { commonNames: [commonName], email });
       const terms = certificateTerms(record.fields);

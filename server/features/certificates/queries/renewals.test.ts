@@ -1,7 +1,7 @@
 // Certificate searches against a direct statement of the rules, on each database: what counts as renewed,
 // what an operator limited to one CA sees, and how much is read.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as assert from 'uvu/assert';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { parseCursor } from '../../../api/find.ts';
@@ -74,7 +74,7 @@ onEachDatabase('renewals', {
       assert.is(weeks[0]!.notRenewed, wanted.filter(([, { to }]) => to > 0).length);
     };
     const samples = fc.array(SAMPLE, { minLength: 4, maxLength: 12 });
-    await fc.assert(fc.asyncProperty(samples, agrees), { numRuns: 12 });
+    await fc.assert(fc.property(samples, agrees), { numRuns: 12 });
   },
 
   'certificates of other CAs change nothing for a limited operator': async ({ reader, write }) => {

@@ -20,11 +20,11 @@ function accepted<T>({ proposal, read }: Question<T>): T {
   return result.value;
 }
 
-test('the suggested defaults are valid for any hostname', () => {
+test('the suggested defaults are valid for any hostname', async () => {
   const label = fc.stringMatching(/^[a-z][a-z0-9]{0,39}$/);
   const name = fc.array(label, { minLength: 1, maxLength: 6 }).map((labels) => labels.join('.'));
   const networks = fc.subarray(['10.1.0.0/16', '192.168.7.0/24', 'fd00::/64']);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(name, fc.ipV4()), networks, (machineName, privateNetworks) => {
       const host = accepted(hostQuestion(machineName));
       const answers = {

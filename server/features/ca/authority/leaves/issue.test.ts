@@ -1,7 +1,7 @@
 // Tests of issuing one leaf: errors, the resulting certificate, and determinism.
 
 import { X509Certificate } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type {
@@ -173,8 +173,8 @@ test('a different order, CSR or CA gives a different serial number', () => {
   assert.is(new Set(serials).size, serials.length);
 });
 
-test('property: serial numbers are positive, of at most 127 bits and never zero', () => {
-  fc.assert(
+test('property: serial numbers are positive, of at most 127 bits and never zero', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), fc.string(), (bytes, order) => {
       for (const serial of [positiveSerial(bytes), leafSerial(bytes, order, bytes)]) {
         assert.is(serial.length, 16);
@@ -218,7 +218,7 @@ test('the CN is a DNS name, never an IP address', () => {
   assert.is(certificate(issued(issueLeaf(ca, order))).subject, 'CN=a.test');
 });
 
-test('property: any set of names round-trips through the certificate', () => {
+test('property: any set of names round-trips through the certificate', async () => {
   const label = fc.stringMatching(/^[a-z]([a-z0-9-]{0,20}[a-z0-9])?$/);
   const host = fc.array(label, { minLength: 2, maxLength: 4 }).map((labels) => labels.join('.'));
   const name = fc.oneof(
@@ -226,7 +226,7 @@ test('property: any set of names round-trips through the certificate', () => {
     host.map((value) => dns(`*.${value}`)),
     fc.ipV4().map((value): Identifier => ({ type: 'ip', value })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(name, { minLength: 1, maxLength: 8 }), (names) => {
       const identifiers = sortIdentifiers(names);
       const text = certificate(issued(issueLeaf(ca, request({ identifiers })))).subjectAltName;

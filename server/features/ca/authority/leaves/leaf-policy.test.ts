@@ -1,7 +1,7 @@
 // Tests of how a profile's terms shape a certificate.
 
 import { X509Certificate } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { canonical } from '../../../../../core/crdt/canonical.ts';
@@ -191,7 +191,7 @@ test('different terms give a different certificate and serial number', () => {
   assert.is(issued(turned, 'ed').serial, first.serial);
 });
 
-test('whatever the terms, the certificate passes its checks', () => {
+test('whatever the terms, the certificate passes its checks', async () => {
   const word = fc.string({ minLength: 1, maxLength: 20, unit: 'grapheme' });
   const terms = fc.record({
     ca: fc.constant('default'),
@@ -207,7 +207,7 @@ test('whatever the terms, the certificate passes its checks', () => {
     isRevocable: fc.boolean(),
   });
   const key = fc.constantFrom('ec', 'ed', 'rsa') as fc.Arbitrary<keyof typeof keys>;
-  fc.assert(
+  await fc.assert(
     fc.property(terms, key, (some, kind) => {
       const result = issue(some, kind);
       assert.ok(result.ok, result.ok ? '' : result.detail);
