@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { RULES, touchedStages } from './stages.ts';
 
 /** These install something for other stages, or run slow tests, which are selected by file. */
-const WITHOUT_RULE = ['apt-update', 'nodes', 'slow', 'slow-core', 'slow-sim', 'mutants'];
+const WITHOUT_RULE = ['apt-update', 'oldest-node', 'slow', 'slow-core', 'slow-sim', 'mutants'];
 
 test('a change selects the stages of its folder, each once', () => {
   assert.equal(touchedStages(['docs/topics/vpn.md', 'docs/guide/backup.md']), [

@@ -38,7 +38,7 @@ export function withLog(
     else if (inFlight >= MAX_IN_FLIGHT) answer(UNAVAILABLE);
     else {
       inFlight++;
-      answerTo(log, path)
+      void answerTo(log, path)
         .then((response) => compressed(message, response))
         .catch(() => UNAVAILABLE)
         .then(answer)

@@ -21,7 +21,7 @@ export function findInSyntax<T>(find: (node: Node, file: SourceFile) => T | unde
     const shipped = new Set(SHIPPED.map(({ path }) => join(ROOT, path)));
     const projects = api.createSnapshot({ openProjects }).getProjects();
     const files = projects.flatMap((project) => {
-      return project.rootFiles
+      return project.parsedCommandLine.fileNames
         .filter((name) => shipped.has(name))
         .map((name) => ({ project, name }));
     });

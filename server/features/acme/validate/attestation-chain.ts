@@ -52,7 +52,7 @@ export function readChain(
   const issuers = others.filter((certificate) => isInTime(certificate, nowMs));
   const anchors = anchorsOf(roots).filter((certificate) => isInTime(certificate, nowMs));
   if (!isTrusted(leaf!, issuedUnder(anchors, issuers), anchors)) {
-    const issuer = leaf!.issuer?.replaceAll('\n', ', ') ?? 'an unnamed CA';
+    const issuer = leaf!.issuer?.replaceAll('\n', ', ') || 'an unnamed CA';
     refuse(`the device certificate, issued by "${issuer}", does not chain to a trusted root`);
   }
   return { x509: leaf!, extensions: extensionsOf(leaf!) };

@@ -117,7 +117,7 @@ test('the subject follows the profile, with the country encoded as RFC 5280 requ
   const subject = { organization: 'Exämple', country: 'DE', organizationalUnit: 'Web' };
   assert.is(issued({ subject }).text.subject, 'C=DE\nO=Exämple\nOU=Web\nCN=a.test');
   const nameless = issued({ hasCommonName: false });
-  assert.is(nameless.text.subject, undefined);
+  assert.not(nameless.text.subject);
   assert.is(findExtension(nameless.extensions, 'subjectAltName')?.critical, true);
   const organized = issued({ hasCommonName: false, subject: { organization: 'E' } });
   assert.is(findExtension(organized.extensions, 'subjectAltName')?.critical, false);
