@@ -58,6 +58,7 @@ export class PeerClient {
     const limits = { timeout: CONNECT_MS, signal: this.#closing.signal };
     this.#agent = new Agent({
       connections,
+      allowH2: false,
       keepAliveTimeout: KEEP_MS,
       keepAliveMaxTimeout: KEEP_MS,
       // Each call has its own timer.
@@ -67,7 +68,8 @@ export class PeerClient {
         try {
           const secure = options.protocol === 'https:' && (await tls());
           limits.signal.throwIfAborted();
-          buildConnector({ ...limits, ...secure })(options, (...outcome) => {
+          // A proxy may offer HTTP/2, whose connections cannot be upgraded.
+          buildConnector({ ...limits, ...secure, allowH2: false })(options, (...outcome) => {
             const [, socket] = outcome;
             if (socket) this.#addresses = { own: socket.localAddress, peer: socket.remoteAddress };
             done(...outcome);
