@@ -48,10 +48,10 @@ function runStages(rows: readonly string[], ...words: string[]) {
 
 ciTest('a tier or a name chooses stages, and those that they need', () => {
   const rows = [
-    'both build - alone host true',
-    'full tools - alone host true',
-    'main few build alone host true',
-    'full many build,tools alone host true',
+    'both build - alone true',
+    'full tools - alone true',
+    'main few build alone true',
+    'full many build,tools alone true',
   ];
   assert.equal(runStages(rows, 'main').started, ['build', 'few']);
   assert.equal(runStages(rows, 'full').started, ['build', 'tools', 'many']);
@@ -66,8 +66,8 @@ ciTest('a stage that only timed out runs again, alone, and the summary names it'
   const other = 'until [ -e "$work/slow.first.log" ]; do sleep 0.1; done; touch done';
   const { status, stdout, started } = runStages(
     [
-      `both slow - front host ${firstThen(TIMES_OUT, `test -e done && ${PASSES}`)}`,
-      `both other - spare host timeout 60 bash -c '${other}'`,
+      `both slow - front ${firstThen(TIMES_OUT, `test -e done && ${PASSES}`)}`,
+      `both other - spare timeout 60 bash -c '${other}'`,
     ],
     'main',
   );
@@ -78,7 +78,7 @@ ciTest('a stage that only timed out runs again, alone, and the summary names it'
 });
 
 ciTest('a stage that times out twice fails', () => {
-  const { status, stdout, started } = runStages([`both slow - front host ${TIMES_OUT}`], 'main');
+  const { status, stdout, started } = runStages([`both slow - front ${TIMES_OUT}`], 'main');
   assert.equal([status, started], [1, ['slow', 'slow']]);
   assert.match(stdout, /\n2 passed, 2 failed, 0 skipped\n$/);
 });
@@ -92,7 +92,7 @@ ciTest('no other failure is retried, even beside a timeout', () => {
     `${TIMES_OUT}; ${concluding({ passed: 2, failed: 1, skipped: 0 })}`,
     `${TIMES_OUT}; exit 134`,
   ]) {
-    const row = `both data - front host ${firstThen(failure, PASSES)}`;
+    const row = `both data - front ${firstThen(failure, PASSES)}`;
     const { status, started } = runStages([row], 'main');
     assert.equal([status, started], [1, ['data']], failure);
   }

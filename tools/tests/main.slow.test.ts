@@ -99,7 +99,7 @@ test('properties try the same cases in every run, unless --seed or --runs is giv
 test('the laws are listed with the number of cases that each ran', () => {
   const law = `${LAW}\ntest('max commutes', () => fc.assert(fc.property(fc.nat(), () => true), runs(12)));`;
   const { stdout } = runOn({ 'core/crdt/law.test.ts': law }, '--select', 'laws');
-  assert.equal(stdout.match(/\d+ cases .*/g), ['12 cases  max commutes']);
+  assert.equal(stdout.match(/\d+ cases .*/g), ['3 cases  draws', '12 cases  max commutes']);
 });
 
 function assertOneScreen(stdout: string): void {
