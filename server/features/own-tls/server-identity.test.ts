@@ -4,7 +4,7 @@ import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';
 import { join } from 'node:path';
-import { connect, createSecureContext, type SecureVersion } from 'node:tls';
+import { connect, type SecureVersion } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
@@ -126,14 +126,13 @@ test('a listener reads its key and certificates from one file, in any order', ()
   assert.is(serialOf({ cert: String(tls.options.cert), key }), serialOf({ cert, key }));
 });
 
-test('a CA whose signatures TLS does not support is a config error, not a later crash', () => {
-  const source = identitySource(configOf(''), () => authorityOf('ml-dsa-44'));
-  // This depends on the OpenSSL version in Node.js.
-  try {
-    createSecureContext(source(NOW_MS)!);
-  } catch (error) {
-    assert.match(String(error), /^OperatorError: .*signed by ml-dsa-44 cannot be used .*\[tls\]/);
-  }
+test('a certificate from an ML-DSA CA is served', async () => {
+  const config = configOf('');
+  const source = identitySource(config, () => authorityOf('ml-dsa-44'));
+  const tls = new ListenerTls(config, source, SILENT_LOG);
+  await withServer(tls, async (port) => {
+    assert.is(await shown(port), new X509Certificate(String(tls.options.cert)).serialNumber);
+  });
 });
 
 test('renewed files are served, and a half-finished renewal is ignored until it is complete', async () => {

@@ -4,6 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { nullValue } from '../../../../../io/pki/der.ts';
 import { extension } from '../../../../../io/pki/x509/extensions.ts';
+import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { nameConstraints } from '../chain/name-constraints.ts';
 import {
   ACCEPTED,
@@ -30,6 +31,9 @@ const deeper = caOf(certify('CA 2', { by: middle }), middle, root).files;
 const narrowed = renewed({ more: nameConstraints(['a.test']) });
 const moved = renewed({ by: other });
 
+const mlDsaKey = generateCaKey('ml-dsa-44', NOW.random);
+const mlDsa = (terms: Terms) => renewed({ key: mlDsaKey, ...terms });
+
 const partial = caOf(issuing).files;
 const disjoint = renewed({ more: nameConstraints(['b.test']) });
 const [strict, expired] = [rootWith({ pathLength: 1 }), rootWith({ notAfterMs: day(-1) })];
@@ -47,6 +51,8 @@ const CASES: readonly [what: string, Partial<Change>, RegExp][] = [
   ['another root on request', { next: moved, changesRoot: true, heldRoots: strict }, ACCEPTED],
   ['a stricter earlier root', { next: deeper, heldRoots: strict }, /earlier root/],
   ['an expired earlier root', { next: deeper, heldRoots: expired }, ACCEPTED],
+  ['an ML-DSA CA', { current: mlDsa({}), next: mlDsa({}) }, ACCEPTED],
+  ['a faulty ML-DSA CA', { current: mlDsa({}), next: mlDsa(UNKNOWN) }, /reject new cert/],
   ['narrower names', { next: narrowed }, ACCEPTED],
   ['names without the server', { next: narrowed, ownName }, /for b.test/],
   ['disjoint names', { current: narrowed, next: disjoint }, ACCEPTED],
