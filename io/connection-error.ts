@@ -53,7 +53,7 @@ export function explainConnectionError(error: unknown): Explanation {
   if (known !== undefined) return { problem: known };
   const reason = withoutOpenSslPrefix(errorMessage(error));
   const [, fix] = TLS_FIXES.find(([symptom]) => symptom.test(reason)) ?? [];
-  // Newer versions of Node.js append advice about their own flags.
+  // Node.js appends advice about its own flags.
   return fix === undefined ? { problem: reason } : { problem: reason.split(';', 1)[0]!, fix };
 }
 

@@ -5,7 +5,6 @@ const STANDARD = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789
 const URL_SAFE = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 const STANDARD_VALUES = valuesOf(STANDARD);
 const URL_SAFE_VALUES = valuesOf(URL_SAFE);
-const HEX = '0123456789abcdef';
 /** Far below any engine's limit on the number of arguments in a call. */
 const CALL_ARGUMENTS = 4096;
 /** A reusable buffer for decoding to text. A new array each time would be allocated off-heap. */
@@ -13,7 +12,7 @@ const SCRATCH: Uint8Array = new Uint8Array(8192);
 
 /** Unpadded base64url (RFC 4648 §5). */
 export function toBase64Url(bytes: Uint8Array): string {
-  return encode(bytes, URL_SAFE);
+  return bytes.toBase64({ alphabet: 'base64url', omitPadding: true });
 }
 
 /** Decodes unpadded base64url; undefined for padding, other alphabets or stray bits. */
@@ -35,7 +34,7 @@ export function textFromBase64Url(text: string): string | undefined {
 
 /** Padded base64 (RFC 4648 §4). */
 export function toBase64(bytes: Uint8Array): string {
-  return encode(bytes, STANDARD) + '=='.slice(0, (3 - (bytes.length % 3)) % 3);
+  return bytes.toBase64();
 }
 
 /** Decodes padded base64; undefined if it is malformed. */
@@ -46,18 +45,13 @@ export function fromBase64(text: string): Uint8Array | undefined {
 
 /** Lower-case hexadecimal. */
 export function toHex(bytes: Uint8Array): string {
-  let text = '';
-  for (const byte of bytes) text += HEX[byte >> 4]! + HEX[byte & 15]!;
-  return text;
+  return bytes.toHex();
 }
 
 /** Decodes hexadecimal in either case; undefined if it is malformed. */
 export function fromHex(text: string): Uint8Array | undefined {
   if (text.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(text)) return undefined;
-  const bytes = new Uint8Array(text.length / 2);
-  for (let i = 0; i < bytes.length; i++)
-    bytes[i] = Number.parseInt(text.slice(2 * i, 2 * i + 2), 16);
-  return bytes;
+  return Uint8Array.fromHex(text);
 }
 
 /** Encodes a string as UTF-8. Lone surrogates become U+FFFD. */
@@ -141,26 +135,13 @@ function fromWideUtf8(bytes: Uint8Array): string | undefined {
 }
 
 /** Builds a flat string. Appending one character at a time would build a rope instead. */
-function asciiText(codes: Uint8Array | readonly number[]): string {
-  if (codes.length <= CALL_ARGUMENTS) return String.fromCharCode.apply(null, codes as number[]);
+function asciiText(codes: Uint8Array): string {
+  if (codes.length <= CALL_ARGUMENTS) return Reflect.apply(String.fromCharCode, null, codes);
   let text = '';
   for (let start = 0; start < codes.length; start += CALL_ARGUMENTS) {
     text += asciiText(codes.slice(start, start + CALL_ARGUMENTS));
   }
   return text;
-}
-
-function encode(bytes: Uint8Array, alphabet: string): string {
-  const codes = new Array<number>(Math.ceil((bytes.length * 4) / 3));
-  for (let i = 0, out = 0; i < bytes.length; i += 3) {
-    const left = bytes.length - i;
-    const chunk = (bytes[i]! << 16) | ((bytes[i + 1] ?? 0) << 8) | (bytes[i + 2] ?? 0);
-    codes[out++] = alphabet.charCodeAt(chunk >> 18);
-    codes[out++] = alphabet.charCodeAt((chunk >> 12) & 63);
-    if (left > 1) codes[out++] = alphabet.charCodeAt((chunk >> 6) & 63);
-    if (left > 2) codes[out++] = alphabet.charCodeAt(chunk & 63);
-  }
-  return asciiText(codes);
 }
 
 function decode(text: string, values: Int8Array): Uint8Array | undefined {

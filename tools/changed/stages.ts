@@ -12,7 +12,10 @@ export const RULES: readonly Rule[] = [
     paths: ['core/', 'sim/', 'scenarios/', '.ci/stages/allowances'],
     stages: ['small', 'sim-200', 'liars', 'allowances'],
   },
-  { paths: ['sim/', 'core/lib/', '.ci/stages/replay'], stages: ['replay'] },
+  {
+    paths: ['sim/', 'core/lib/', '.ci/stages/replay', '.ci/stages/oldest-node'],
+    stages: ['replay'],
+  },
   {
     paths: [
       'core/channel/',

@@ -45,7 +45,7 @@ async function runWorker(
     {
       env: {
         ...process.env,
-        // No test needs these certificates, and Node.js 20 would parse them in every child process.
+        // No test needs these certificates, and Node.js would read them in every child process.
         NODE_EXTRA_CA_CERTS: undefined,
         ...(process.stdout.hasColors?.() && { FORCE_COLOR: '1' }),
       },

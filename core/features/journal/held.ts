@@ -11,10 +11,10 @@ const KINDS = ['operator', 'account', 'eab', 'compromised-key', 'certificate', '
 
 /** Spread it into the policy. Several journals may each have an entry for the same record. */
 export function heldPolicy(entries: readonly Draft[]): HeldPolicy {
-  const held = new Map<string, Map<string, readonly Draft[]>>();
+  const held = new Map<string, Map<string, Draft[]>>();
   for (const entry of entries.filter(({ kind }) => KINDS.includes(kind))) {
-    const byId = held.get(entry.kind) ?? new Map<string, readonly Draft[]>();
-    held.set(entry.kind, byId.set(entry.id, [...(byId.get(entry.id) ?? []), entry]));
+    const byId = held.getOrInsert(entry.kind, new Map());
+    byId.getOrInsert(entry.id, []).push(entry);
   }
   return held.size === 0 ? {} : { held };
 }

@@ -55,7 +55,7 @@ export function findLostCertificates(
     const { spki } = entry.fields;
     const keys = typeof spki === 'string' ? [entry, compromiseKey(spki)] : [entry];
     for (const key of keys.map(keyText)) {
-      byEntry.set(key, (byEntry.get(key) ?? new Set<LostCertificate>()).add(lost));
+      byEntry.getOrInsert(key, new Set()).add(lost);
     }
   }
   return byEntry;

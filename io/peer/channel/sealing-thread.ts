@@ -64,7 +64,7 @@ export class SealingThread {
   }
 
   /**
-   * Lets the thread finish what it is doing: Node 20 aborts the whole process when a thread is
+   * Lets the thread finish what it is doing: Node.js can abort the whole process when a thread is
    * terminated in the middle of compressing (`init_done_ && "close before init"`).
    */
   async #end(): Promise<void> {

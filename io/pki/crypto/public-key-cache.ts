@@ -1,7 +1,7 @@
 // Caches imported OpenSSL public keys by JWK. Importing a key costs as much as verifying a
 // signature, and an account signs many requests.
 // Invariant: the cache is bounded, and an entry depends only on its JWK, so eviction costs only
-// time. Never here: keys that OpenSSL 3.0 does not support (ML-DSA), private keys.
+// time. Never here: ML-DSA keys (ml-dsa.ts), private keys.
 
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import type { Jwk } from '../../../core/lib/jws-algorithm.ts';

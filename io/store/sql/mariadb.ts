@@ -180,7 +180,7 @@ function tuples(count: number, size: number): string {
 /** Groups ids by kind and splits them into chunks, so that each is one index range scan. */
 function byKind(keys: readonly RecordKey[]): (readonly [kind: string, ids: string[]])[] {
   const kinds = new Map<string, Set<string>>();
-  for (const { kind, id } of keys) kinds.set(kind, (kinds.get(kind) ?? new Set()).add(id));
+  for (const { kind, id } of keys) kinds.getOrInsert(kind, new Set()).add(id);
   return [...kinds].flatMap(([kind, ids]) => {
     return chunk([...ids], KEYS_PER_STATEMENT, () => 0).map((part) => [kind, part] as const);
   });

@@ -159,7 +159,7 @@ test('an outage is a failure until a connection lasts, even if no further line i
 test('over TLS, only a syslog that this host trusts gets anything', async () => {
   const folder = tempDir();
   const before = process.env['SSL_CERT_FILE'];
-  // Read once by some versions of Node.js.
+  // Node.js reads it only once.
   process.env['SSL_CERT_FILE'] = join(folder, 'own', 'root.pem');
   const attempt = async (name: string): Promise<readonly [string, string]> => {
     const files = { keyFile: join(folder, name, 'key'), certFile: join(folder, name, 'cert') };

@@ -68,11 +68,7 @@ export class StoredCasCache {
 }
 
 export function readStoredCas(store: Pick<Store, 'select'>): Promise<StoredCas> {
-  return readAll(async (kind) => {
-    const found: StoredRecord[] = [];
-    for await (const record of scanRecords(store, kind)) found.push(record);
-    return found;
-  });
+  return readAll((kind) => Array.fromAsync(scanRecords(store, kind)));
 }
 
 /** For a stopped node, without creating, locking or migrating its database. Rejects with a StoreError. */

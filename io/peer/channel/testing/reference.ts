@@ -106,9 +106,8 @@ export function kemSpki(publicKey: Buffer): Buffer {
   return cat(unhex('308204b2300b0609608648016503040402038204a100'), publicKey);
 }
 
-/** Needs a Node.js with ML-KEM. */
 export function decapsulate(seed: Buffer, ciphertext: Buffer): Buffer {
   const key = cat(unhex('3054020100300b060960864801650304040204428040'), seed);
   const privateKey = crypto.createPrivateKey({ key, format: 'der', type: 'pkcs8' });
-  return Reflect.get(crypto, 'decapsulate')(privateKey, ciphertext);
+  return crypto.decapsulate(privateKey, ciphertext);
 }

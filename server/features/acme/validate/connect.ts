@@ -74,8 +74,8 @@ export async function connectWithTls(
   port: number,
   { serverName, protocol }: TlsOptions,
 ): Promise<Connection<tls.TLSSocket>> {
-  // One socket from the start: Node 20 crashes when a TLS socket is laid over a TCP socket and the
-  // lower one is destroyed first.
+  // One socket from the start: Node.js can crash when a TLS socket is laid over a TCP socket and
+  // the lower one is destroyed first.
   const options: tls.ConnectionOptions & { readonly autoSelectFamily: boolean } = {
     port,
     autoSelectFamily: false,
@@ -137,7 +137,7 @@ async function tunneled<S extends net.Socket>(
 ): Promise<S> {
   const tunnel = net.connect({ host: proxy.host, port: proxy.port });
   let upper: S | undefined;
-  // Destroys only the upper socket, which closes the tunnel too. Node 20 crashes on the reverse.
+  // Destroys only the upper socket, which closes the tunnel too. The reverse can crash Node.js.
   attempt.own({ destroy: () => (upper ?? tunnel).destroy() });
   await connected(tunnel, limits.connectMs).catch((error: unknown) => {
     throw new ProxyError(`is unreachable (${errorCode(error) ?? reasonOf(error)})`);
