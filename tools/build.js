@@ -3,12 +3,22 @@
 // Without esbuild, an earlier build is kept for running, but never packed.
 // Never here: a static import of an installed package, since it may be missing.
 
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { writePackageFiles } from './build/package-files.js';
 import { updateDist } from './build/update.js';
 
 process.chdir(`${import.meta.dirname}/..`);
+requireNode();
 process.exitCode = existsSync('node_modules/esbuild') ? await build() : explain();
+
+/** A server may be running from the earlier build, and could not start again from this one. */
+function requireNode() {
+  const oldest = JSON.parse(readFileSync('package.json', 'utf8')).engines.node.replace('>=', '');
+  if (Number.parseInt(process.versions.node, 10) >= Number(oldest)) return;
+  console.error(`Akamu was not built: it needs Node.js ${oldest} or later, not ${process.versions.node}
+  fix: install a newer Node.js, and run npm ci`);
+  process.exit(1);
+}
 
 async function build() {
   try {

@@ -12,11 +12,15 @@ import { ROOT } from './testing/sources.ts';
 const MANIFEST = JSON.parse(fs.readFileSync(join(ROOT, 'package.json'), 'utf8'));
 const SCRIPTS: Record<string, string> = MANIFEST.scripts;
 const PROGRAM = {
-  'package.json': '{ "type": "module", "version": "1.0.0" }',
+  'package.json': manifestFor(MANIFEST.engines.node),
   'core/word.ts': `export const word: string = 'one';`,
   'server/program.ts': `import { word } from '../core/word.ts'; console.log(word);`,
   'sim/cli/main.ts': '',
 };
+
+function manifestFor(node: string): string {
+  return JSON.stringify({ type: 'module', version: '1.0.0', engines: { node } });
+}
 
 class Checkout {
   readonly #root = tempDir();
@@ -72,6 +76,15 @@ test('a syntax error or a missing module fails every build, and keeps the last g
   }
   fs.rmSync(checkout.path('core/word.ts'));
   assert.match(checkout.run(SCRIPTS['build']!).stderr, 'Could not resolve "../core/word.ts"');
+  assert.is(checkout.output('node dist/server/program.js'), 'one');
+});
+
+test('a Node.js that is too old keeps the earlier build', () => {
+  const checkout = new Checkout().build();
+  checkout.write({ 'package.json': manifestFor('>=999'), 'core/word.ts': '' });
+  const { status, stderr } = checkout.run('node tools/build.js --clean');
+  assert.is(status, 1);
+  assert.match(stderr, 'needs Node.js 999 or later');
   assert.is(checkout.output('node dist/server/program.js'), 'one');
 });
 
