@@ -12,14 +12,19 @@ import { ROOT } from './testing/sources.ts';
 const MANIFEST = JSON.parse(fs.readFileSync(join(ROOT, 'package.json'), 'utf8'));
 const SCRIPTS: Record<string, string> = MANIFEST.scripts;
 const PROGRAM = {
-  'package.json': manifestFor(MANIFEST.engines.node),
+  'package.json': manifest(),
   'core/word.ts': `export const word: string = 'one';`,
   'server/program.ts': `import { word } from '../core/word.ts'; console.log(word);`,
   'sim/cli/main.ts': '',
 };
 
-function manifestFor(node: string): string {
-  return JSON.stringify({ type: 'module', version: '1.0.0', engines: { node } });
+function manifest(changes: object = {}): string {
+  return JSON.stringify({
+    type: 'module',
+    version: '1.0.0',
+    engines: MANIFEST.engines,
+    ...changes,
+  });
 }
 
 class Checkout {
@@ -81,7 +86,7 @@ test('a syntax error or a missing module fails every build, and keeps the last g
 
 test('a Node.js that is too old keeps the earlier build', () => {
   const checkout = new Checkout().build();
-  checkout.write({ 'package.json': manifestFor('>=999'), 'core/word.ts': '' });
+  checkout.write({ 'package.json': manifest({ engines: { node: '>=999' } }), 'core/word.ts': '' });
   const { status, stderr } = checkout.run('node tools/build.js --clean');
   assert.is(status, 1);
   assert.match(stderr, 'needs Node.js 999 or later');
@@ -167,7 +172,7 @@ test('without esbuild, an earlier build is kept for running but is not packed', 
 test('a build reports the version that it was built from, until the next build succeeds', () => {
   const checkout = new Checkout().build();
   const version = () => packageVersion(checkout.path('.'));
-  checkout.write({ 'package.json': '{ "version": "2.0.0" }', 'core/word.ts': 'export =' });
+  checkout.write({ 'package.json': manifest({ version: '2.0.0' }), 'core/word.ts': 'export =' });
   assert.is(checkout.run(SCRIPTS['build']!).status, 1);
   assert.match(version(), /^1\.0\.0\b/);
   checkout.write({ 'core/word.ts': PROGRAM['core/word.ts'] });
