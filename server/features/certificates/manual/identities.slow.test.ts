@@ -71,7 +71,8 @@ async function toolsOf(start: Parameters<Parameters<typeof withMembers>[0]>[0], 
     const { code, err } = await cert(...args, '--out', path(name));
     assert.is(code, 0, err);
     const { subject, subjectAltName, publicKey } = new X509Certificate(readFileSync(path(name)));
-    return { names: [subject, subjectAltName], publicKey, err };
+    // An empty subject is '' or undefined, depending on the release of Node.js 26.
+    return { names: [subject || undefined, subjectAltName], publicKey, err };
   };
   const refusal = async (...args: string[]): Promise<string> => {
     const { code, err } = await cert(...args, '--out', path('refused.crt'));
