@@ -58,6 +58,7 @@ export class PeerClient {
     const limits = { timeout: CONNECT_MS, signal: this.#closing.signal };
     this.#agent = new Agent({
       connections,
+      // A proxy may offer HTTP/2, whose connections cannot be upgraded.
       allowH2: false,
       keepAliveTimeout: KEEP_MS,
       keepAliveMaxTimeout: KEEP_MS,
@@ -68,7 +69,7 @@ export class PeerClient {
         try {
           const secure = options.protocol === 'https:' && (await tls());
           limits.signal.throwIfAborted();
-          // A proxy may offer HTTP/2, whose connections cannot be upgraded.
+          // Our own connector does not inherit the agent's options.
           buildConnector({ ...limits, ...secure, allowH2: false })(options, (...outcome) => {
             const [, socket] = outcome;
             if (socket) this.#addresses = { own: socket.localAddress, peer: socket.remoteAddress };
