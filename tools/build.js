@@ -15,7 +15,8 @@ process.exitCode = existsSync('node_modules/esbuild') ? await build() : explain(
 function requireNode() {
   const oldest = JSON.parse(readFileSync('package.json', 'utf8')).engines.node.replace('>=', '');
   if (Number.parseInt(process.versions.node, 10) >= Number(oldest)) return;
-  console.error(`Akamu was not built: it needs Node.js ${oldest} or later, not ${process.versions.node}
+  console.error(`Akamu needs Node.js ${oldest} or later, so it was not built
+  ${process.execPath} is version ${process.versions.node}
   fix: install a newer Node.js, and run npm ci`);
   process.exit(1);
 }
