@@ -40,12 +40,11 @@ export async function trySeed(run: Runner, seed: number, maxShrinkRuns: number):
     best = trial;
     return trial.failure === undefined;
   });
-  try {
-    await fc.assert(property, { seed, numRuns: 1, plugins: [fc.unbiased()] });
-  } catch (error) {
-    if (best === undefined) throw (error as Error).cause;
-  }
-  return best!;
+  const parameters = { seed, numRuns: 1, plugins: [fc.unbiased()] };
+  const failure = await fc.assert(property, parameters).catch((error: Error) => error);
+  // The first run threw, so there is no result to report.
+  if (best === undefined) throw failure?.cause;
+  return best;
 }
 
 /** The default is the most common in the field, and the cheapest to run. */
