@@ -397,8 +397,7 @@ class Registry {
 
   #bounded(id: string, values: LabelValues, value: string): string {
     if (typeof values !== 'number') return values.includes(value) ? value : OTHER;
-    const seen = this.#seen.get(id) ?? new Set<string>();
-    this.#seen.set(id, seen);
+    const seen = this.#seen.getOrInsertComputed(id, () => new Set());
     if (seen.has(value)) return value;
     if (seen.size >= values) return OTHER;
     seen.add(value);

@@ -34,7 +34,7 @@ export class Faults {
   /** By the machine's index and the time of the backup. */
   readonly #backups = new Map<`${number} ${number}`, Backup>();
   /** The cluster secrets that restores have replaced, until the operator puts them back. */
-  readonly #replacedSecrets = new Map<Machine, readonly string[]>();
+  readonly #replacedSecrets = new Map<Machine, string[]>();
   readonly #rebuilds = new Rebuilds();
   /** The sidecar file of each machine from before it became a clone. */
   readonly #ownSidecars = new Map<Machine, string | undefined>();
@@ -262,8 +262,7 @@ export class Faults {
 
   #restoreSecret(machine: Machine, backup: Backup): void {
     const { secret } = machine;
-    const earlier = this.#replacedSecrets.get(machine) ?? [];
-    this.#replacedSecrets.set(machine, [...earlier, ...secret.inUse]);
+    this.#replacedSecrets.getOrInsert(machine, []).push(...secret.inUse);
     secret.saved = secret.inUse = backup.secret;
   }
 

@@ -191,8 +191,8 @@ export class Ledger implements LedgerView {
     let write = known;
     if (write === undefined || !isSame(write, record)) {
       write = { record, copies: new Map(), isLost: false };
-      this.#byDot.set(origin, (this.#byDot.get(origin) ?? new Map()).set(seq, write));
-      if (!this.#byKey.get(key)?.push(write)) this.#byKey.set(key, [write]);
+      this.#byDot.getOrInsert(origin, new Map()).set(seq, write);
+      this.#byKey.getOrInsert(key, []).push(write);
     }
     if (!write.copies.has(volume)) write.copies.set(volume, this.#world.nowUs);
     const before = volume.rows.get(key);

@@ -107,8 +107,7 @@ function stoppingAtLiveLease(): Patch {
   return patch(Leases, 'step', (real) => {
     const orders = new WeakMap<Leases, Map<string, Draft>>();
     return function (this: Leases, monoMs, input) {
-      const order = orders.get(this) ?? new Map<string, Draft>();
-      orders.set(this, order);
+      const order = orders.getOrInsert(this, new Map());
       if (input.kind === 'removed') order.delete(keyText(input.key));
       if (input.kind === 'stored') {
         if (input.isActive) order.set(keyText(input.record), input.record);

@@ -28,7 +28,7 @@ export class Replication {
   /** When each lease was last written, by key. */
   readonly #leasedUs = new Map<string, number>();
   readonly #merged = new WeakSet<StoredRecord>();
-  readonly #conflicts = new Map<string, readonly Conflict[]>();
+  readonly #conflicts = new Map<string, Conflict[]>();
 
   observe(seen: Observation, world: WorldView): void {
     if (seen.kind === 'step') this.#step(seen);
@@ -64,8 +64,7 @@ export class Replication {
       .map(({ disk }) => disk.get(after.kind, after.id))
       .find((held) => held && !includes(schema, before, held));
     if (unseen === undefined || sameJson(unseen.fields, after.fields)) return;
-    const key = keyText(after);
-    this.#conflicts.set(key, [...(this.#conflicts.get(key) ?? []), [after, unseen]]);
+    this.#conflicts.getOrInsert(keyText(after), []).push([after, unseen]);
   }
 
   #countMerge(stored: StoredRecord, { schema }: WorldView): void {

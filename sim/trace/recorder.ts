@@ -73,7 +73,7 @@ export class Recorder {
     }));
     for (const watcher of this.#watchers) {
       for (const kind of watcher.checker.watches)
-        this.#watching.set(kind, [...(this.#watching.get(kind) ?? []), watcher]);
+        this.#watching.getOrInsert(kind, []).push(watcher);
     }
     const ofSteps = this.#watching.get('step') ?? [];
     const ofIdleSteps = ofSteps.filter(({ checker }) => !checker.skipsIdleSteps);

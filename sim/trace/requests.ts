@@ -31,7 +31,7 @@ export class Requests {
   /** By node and request number, until the response has left. */
   readonly #open: Map<number, TracedRequest>[] = [];
   /** The requests that each event sent, received or responded to. */
-  readonly #byEvent = new Map<number, readonly TracedRequest[]>();
+  readonly #byEvent = new Map<number, TracedRequest[]>();
   /** The last request that changed a record: so far, and as of each write. */
   readonly #byRecord = new Map<string, TracedRequest>();
   readonly #byWrite = new Map<string, TracedRequest | undefined>();
@@ -138,7 +138,7 @@ export class Requests {
   }
 
   #link(event: number, request: TracedRequest | undefined): void {
-    if (request) this.#byEvent.set(event, [...(this.#byEvent.get(event) ?? []), request]);
+    if (request) this.#byEvent.getOrInsert(event, []).push(request);
   }
 }
 

@@ -43,7 +43,7 @@ function usersByModule(sources: ReadonlyMap<string, string>): ReadonlyMap<string
       ...named(MODULE).map((name) => `${name}.ts`),
       ...named(FOLDER).flatMap((folder) => paths.filter((path) => path.startsWith(folder))),
     ];
-    for (const module of modules) users.set(module, (users.get(module) ?? new Set()).add(user));
+    for (const module of modules) users.getOrInsert(module, new Set()).add(user);
   }
   return users;
 }

@@ -72,8 +72,8 @@ export class Report {
   /** Adds to a count in the summary's row with this label. */
   count(label: string, name: string, count: number = 1): void {
     if (count === 0) return;
-    const tally = this.#tallies.get(label) ?? new Map<string, number>();
-    this.#tallies.set(label, tally.set(name, (tally.get(name) ?? 0) + count));
+    const tally = this.#tallies.getOrInsert(label, new Map());
+    tally.set(name, (tally.get(name) ?? 0) + count);
   }
 
   /** Adds a duration to the summary's row with this label. */

@@ -29,25 +29,23 @@ const imported = new WeakMap<Uint8Array, crypto.KeyObject>();
 export const mlKem768: Kem = {
   keygen: (seed) => {
     const secretKey = seed.slice();
-    const publicKey = crypto.createPublicKey(keyOf(secretKey, readSeed));
+    const publicKey = crypto.createPublicKey(imported.getOrInsertComputed(secretKey, readSeed));
     const spki = publicKey.export({ type: 'spki', format: 'der' });
     return { publicKey: new Uint8Array(spki.subarray(-KEM_PUBLIC_BYTES)), secretKey };
   },
   encapsulate: (publicKey) => {
-    const { ciphertext, sharedKey } = crypto.encapsulate(keyOf(publicKey, readPublicKey));
+    const { ciphertext, sharedKey } = crypto.encapsulate(
+      imported.getOrInsertComputed(publicKey, readPublicKey),
+    );
     return { cipherText: ciphertext, sharedSecret: sharedKey };
   },
   decapsulate: (cipherText, secretKey) =>
-    crypto.decapsulate(keyOf(secretKey, readSeed), cipherText),
+    crypto.decapsulate(imported.getOrInsertComputed(secretKey, readSeed), cipherText),
 };
 
 /** SubjectPublicKeyInfo of an ML-KEM-768 key (RFC 9935 §4). */
 export function kemSpki(publicKey: Uint8Array): Uint8Array {
   return sequence(ALGORITHM, bitString(publicKey));
-}
-
-function keyOf(bytes: Uint8Array, read: typeof readPublicKey): crypto.KeyObject {
-  return imported.getOrInsertComputed(bytes, read);
 }
 
 function readPublicKey(bytes: Uint8Array): crypto.KeyObject {

@@ -68,10 +68,10 @@ export function decodeMetadata(metadata: ReadonlyMap<string, string>): CaMetadat
     [...metadata]
       .filter(([name]) => name.startsWith(prefix))
       .map(([name, value]) => [name.slice(prefix.length), value]);
-  const certificates = new Map<string, readonly string[]>();
+  const certificates = new Map<string, string[]>();
   for (const [name, pem] of under(PREFIX.certificate)) {
     const id = name.split('/')[0]!;
-    certificates.set(id, [...(certificates.get(id) ?? []), pem]);
+    certificates.getOrInsert(id, []).push(pem);
   }
   const copies = new Map(under(PREFIX.keyCopy));
   return {

@@ -127,7 +127,7 @@ function groupsOf(membership: MembershipView, { setting }: Drift): readonly Grou
   const groups = new Map<string, string[]>();
   for (const node of [membership.self.node, ...membership.peers.toSorted()]) {
     const fingerprint = ownValue(membership.announcements.of(node).settings, setting);
-    if (fingerprint) groups.set(fingerprint, [...(groups.get(fingerprint) ?? []), node]);
+    if (fingerprint) groups.getOrInsert(fingerprint, []).push(node);
   }
   return [...groups].map(([fingerprint, nodes]) => ({ setting, fingerprint, nodes }));
 }

@@ -56,7 +56,7 @@ function renderSections(values: readonly SharedValue[], isOpen: boolean): Html {
   const sections = new Map<string, Html[]>();
   for (const each of values) {
     const row = html`<dt>${mono(each.key)}<span class="detail">${each.description}</span></dt><dd>${renderValue(each)}</dd>`;
-    sections.set(each.section, [...(sections.get(each.section) ?? []), row]);
+    sections.getOrInsert(each.section, []).push(row);
   }
   return html`<div class="choices settings">${[...sections].map(([name, rows]) => {
     const summary = html`<summary>${titleOf(name)} <span class="note mono">${name}</span></summary>`;

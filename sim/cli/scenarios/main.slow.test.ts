@@ -164,7 +164,7 @@ function operationsRow(actorKind: ActorKind): string {
       return value === undefined ? `\`${name}\`` : `\`${name}\` (${value})`;
     });
     const list = texts.join(', ');
-    byMembers.set(list, [...(byMembers.get(list) ?? []), `\`${operation}\``]);
+    byMembers.getOrInsert(list, []).push(`\`${operation}\``);
   }
   const bare = byMembers.get('') ?? [];
   byMembers.delete('');

@@ -45,7 +45,7 @@ export function singleSignOn(): Checker {
     const account = accountOf(login);
     if ((accounts.get(id) ?? account) !== account) return `admits ${account} as someone else`;
     const known = knownAtArrival.get(login) ?? [];
-    ids.set(account, (ids.get(account) ?? new Set<string>()).add(id));
+    ids.getOrInsert(account, new Set()).add(id);
     accounts.set(id, account);
     sessionRoles.set(`${id} ${mark} ${sinceMs}`, role);
     if (known.length > 0 && before({ kind: 'operator', id }) === undefined) {

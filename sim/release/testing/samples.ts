@@ -35,8 +35,7 @@ export function sampleRecords(): readonly (readonly StoredRecord[])[] {
     for (const effect of observation.effects) {
       for (const record of effect.kind === 'persist' ? effect.records : []) {
         const key = `${record.kind}/${record.id}`;
-        const known = versions.get(key) ?? new Map();
-        versions.set(key, known.set(JSON.stringify(record.fields), record));
+        versions.getOrInsert(key, new Map()).set(JSON.stringify(record.fields), record);
       }
     }
   });

@@ -15,9 +15,7 @@ export class Namesakes {
 
   /** `publicPart` is or contains a public key. */
   add(file: string, publicPart: Uint8Array): void {
-    const stem = stemOf(file);
-    const byDirectory = this.#publicParts.get(stem) ?? new Map<string, string>();
-    this.#publicParts.set(stem, byDirectory);
+    const byDirectory = this.#publicParts.getOrInsert(stemOf(file), new Map());
     // A copy, so that the rest of the file can be freed.
     const text = Buffer.from(publicPart).toString('latin1');
     byDirectory.set(dirname(file), (byDirectory.get(dirname(file)) ?? '') + text);

@@ -36,7 +36,7 @@ interface AtNode {
 }
 
 /** The responses that nodes have produced for each request, forwarded or not. */
-type ResponseHistory = WeakMap<WebRequest, readonly WebResponse[]>;
+type ResponseHistory = WeakMap<WebRequest, WebResponse[]>;
 
 export function answers(): Checker {
   const createStore = modelStores();
@@ -96,8 +96,7 @@ function follow(
         response.from === undefined
           ? wrongWith(at, web, response, now, isNew)
           : wrongRelay(responses.get(web) ?? [], response);
-      if (response.from === undefined)
-        responses.set(web, [...(responses.get(web) ?? []), response]);
+      if (response.from === undefined) responses.getOrInsert(web, []).push(response);
       if (wrong !== undefined) finding ??= found(world, node, web, wrong);
     }
     model.settle();

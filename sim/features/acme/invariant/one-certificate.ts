@@ -57,8 +57,7 @@ export function oneCertificate(): Checker {
       const { certificate, finalize } = bodyOf(reply.response);
       if (typeof certificate !== 'string') return undefined;
       const key = { kind: 'order', id: idOf(finalize) };
-      const all = (shown.get(key.id) ?? new Set<string>()).add(idOf(certificate));
-      shown.set(key.id, all);
+      const all = shown.getOrInsert(key.id, new Set()).add(idOf(certificate));
       const finding = serials(world, node, key, idOf(certificate));
       if (finding === undefined) return undefined;
       return world.excused('two-csrs', all.size <= countFinalizers(world, key))

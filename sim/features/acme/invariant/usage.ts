@@ -41,8 +41,7 @@ export class Usage {
     const createdMs = spec.createdMs ?? issuedMsOf(record);
     // A record that arrives more than an hour late no longer counts.
     if (createdMs < wallMs - HOUR_MS) return;
-    for (const key of keysOf(record))
-      this.#moments.set(key, [...(this.#moments.get(key) ?? []), monoMs]);
+    for (const key of keysOf(record)) this.#moments.getOrInsert(key, []).push(monoMs);
   }
 
   /** Describes a limit that one of these keys has certainly reached, if there is one. */

@@ -142,8 +142,7 @@ export class NodeModelStore implements ModelStore {
   }
 
   #add(term: string, id: string | undefined): void {
-    if (id !== undefined)
-      this.#index.set(term, (this.#index.get(term) ?? new Set<string>()).add(id));
+    if (id !== undefined) this.#index.getOrInsert(term, new Set()).add(id);
   }
 
   #find(kind: string, term: string): readonly StoredRecord[] {

@@ -64,10 +64,10 @@ export function singleUseKeys(): Checker {
 
 /** By the ID of a device's single-use key, the accounts that were created with it. */
 function usersOn({ disk }: NodeView): ReadonlyMap<string, readonly StoredRecord[]> {
-  const users = new Map<string, readonly StoredRecord[]>();
+  const users = new Map<string, StoredRecord[]>();
   for (const account of disk.select({ kind: 'account', limit: Infinity })) {
     const key = keyWithId(readField(ACCOUNT, account, 'eab')?.kid);
-    if (key?.isShared === false) users.set(key.kid, [...(users.get(key.kid) ?? []), account]);
+    if (key?.isShared === false) users.getOrInsert(key.kid, []).push(account);
   }
   return users;
 }

@@ -20,7 +20,7 @@ export function logMajority(): Checker {
   let voters: readonly string[] | undefined;
   const note = (placed: IndexedBatch, id: string): void => {
     const key = `${placed.place} ${batchText(placed.batch)}`;
-    had.set(key, (had.get(key) ?? new Set<string>()).add(id));
+    had.getOrInsert(key, new Set()).add(id);
   };
   const sign = (size: number, node: number, world: WorldView): Finding | undefined => {
     for (let next = batches.get(checked); checked < size && next; next = batches.get(checked)) {
