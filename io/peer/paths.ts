@@ -1,5 +1,4 @@
-// The peer endpoints on the admin listener, with their size limits and timeouts. The client and the
-// server share this table.
+// The peer endpoints, with their size limits and timeouts. The client and the server share this table.
 
 import { FAST_BYTES, FAST_TYPE, INTRODUCTION_TYPE, SEALED_TYPE } from './channel/channel.ts';
 

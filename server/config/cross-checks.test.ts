@@ -41,7 +41,10 @@ const BROKEN: readonly (readonly [text: string, problem: RegExp])[] = [
   ],
   ['[gossip]\ninterval_secs = 100\n', /^2:17 leases would expire.*at least 200/],
   ['[gossip]\nownership_ttl_secs = 3700\ntombstone_ttl_secs = 3600\n', /^3:22 tombstones/],
-  ['[gossip]\npeers = ["https://localhost:8443"]\n', /^2:10 a peer is set to the ACME URL/],
+  [
+    '[gossip]\npeers = ["https://localhost:8443"]\n',
+    /^2:10 a peer is set to the ACME URL.*\[gossip\] listen_addr/,
+  ],
   [
     '[gossip]\npeers = ["http://127.0.0.1:8081"]\n',
     /^2:10 this node is listed as its own peer → remove it/,

@@ -17,7 +17,7 @@ export interface NodeDescriptor {
    * key, in unpadded base64url (27 characters).
    */
   readonly node: string;
-  /** Base URL of its admin listener, without a trailing slash. */
+  /** Its gossip URL, without a trailing slash. */
   readonly url: string;
   /** ML-KEM-768 encapsulation key, unpadded base64url of 1184 bytes (FIPS 203). */
   readonly kem: string;

@@ -211,8 +211,7 @@ export function gossipErrors({ gossip: settings, baseUrl, admin }: Config): read
   const front = peers.indexOf(baseUrl);
   if (front < 0) return found;
   const message = 'a peer is set to the ACME URL (base_url)';
-  const fix =
-    'use the URL of the peer\'s admin listener, such as "http://node2.acme.internal:8081"';
+  const fix = "use the port of the peer's [gossip] listen_addr, or its admin port if it has none";
   return [...found, { paths: [['gossip', 'peers', front], ['base_url']], message, fix }];
 }
 

@@ -63,7 +63,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     ],
     argument: {
       name: 'FILE',
-      doc: 'Output of `akamu cluster invite`, or a URL such as http://node1.acme.internal:8081.',
+      doc: 'Output of `akamu cluster invite`, or a URL such as http://node1.acme.internal:8082.',
     },
     options: [
       NEW_CONFIG,

@@ -17,7 +17,7 @@ import type { JoinRoute, JoinSettings } from './joined-config.ts';
 
 const NO_NODE = {
   problem: 'no Akamu node found',
-  fix: 'use the URL of its admin listener, as in [gossip] peers, not its ACME URL',
+  fix: 'use its gossip URL, as in [gossip] peers, not its ACME URL',
 };
 const UNREACHED =
   'check that the node is running and that this machine can reach its [gossip] or [admin] ' +

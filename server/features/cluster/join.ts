@@ -78,7 +78,7 @@ const COPY_WAIT_MS = 3_000;
 
 export interface ClusterOptions {
   readonly config: GossipConfig;
-  /** Where other nodes find this one's admin listener. */
+  /** The gossip URL at which other nodes reach this one. */
   readonly url: string;
   readonly tls: ClientTls;
   readonly log: Log;
