@@ -3,6 +3,7 @@
 #
 # Set your hostname and the CA's name in akamu.toml, then run in this directory:
 #
+#   docker compose run --rm node1 ca create
 #   docker compose up --detach --wait
 #
 # docs/topics/containers.md covers the console, the root key, backups and upgrades.
@@ -13,7 +14,7 @@ x-node: &node
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 45s
-  # With --config, a missing file is an error, and cannot lead to a second CA.
+  # With --config, a missing file is an error, and does not start a trial node.
   command: ["serve", "--config", "/etc/akamu/akamu.toml"]
   healthcheck:
     test: ["CMD", "akamu", "ready"]

@@ -132,7 +132,7 @@ is_listening() {
 # start_service: creates a CA on $host, runs it as a service, and copies its root to root.pem.
 start_service() {
   here akamu init --host ca.example.com --networks none --yes
-  here sh -ec 'akamu service install; systemctl start akamu; cp /var/lib/akamu/data/ca/root.pem .'
+  here sh -ec 'akamu ca create; akamu service install; systemctl start akamu; cp /var/lib/akamu/data/ca/root.pem .'
   eventually here akamu ready
 }
 

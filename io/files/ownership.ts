@@ -18,6 +18,7 @@ import { dirname } from 'node:path';
 import { dropPending, type NewFile, pendingPath, settle, writePending } from './durable-files.ts';
 import { followLinks } from './links.ts';
 import { syncName } from './sync.ts';
+import { creating } from './unwritable-directory.ts';
 
 export interface Permissions {
   readonly mode: number;
@@ -30,12 +31,18 @@ export type FormerPermissions = (path: string) => Permissions | undefined;
 
 /** Creates a file durably, with its missing directories. */
 export function createNodeFile(file: NewFile, former?: FormerPermissions): void {
-  createNodeDirectory(dirname(file.path), former);
   requireSafeLinks(dirname(file.path));
   dropPending(file.path);
+  writePendingNodeFile(file, former);
+  settle(file.path);
+}
+
+/** Like `writePending`, with the file's missing directories. */
+export function writePendingNodeFile(file: NewFile, former?: FormerPermissions): void {
+  creating(file.path, () => createNodeDirectory(dirname(file.path), former));
+  requireSafeLinks(dirname(file.path));
   writePending(file);
   setPermissions(pendingPath(file.path), former?.(file.path));
-  settle(file.path);
 }
 
 export function createNodeDirectory(path: string, former?: FormerPermissions): void {

@@ -1,6 +1,4 @@
 // How to start the node that a command was meant for.
-// Invariant: `akamu serve` creates a new CA wherever it finds none, so no command here starts it in a
-// directory that may be the wrong one.
 
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
@@ -23,8 +21,8 @@ export function startAdvice({ config, file }: ConfigSource, isService = false): 
   const path = resolve(file);
   const found = [dirname(path), process.cwd()].find((each) => hasData(each, config));
   const command = `cd ${shellWord(found ?? 'DIR')} && akamu serve --config ${shellWord(path)}`;
-  const caution = ' in its own directory, DIR, because anywhere else it creates a new CA';
-  return { fix: `start the node${found === undefined ? caution : ''}`, command };
+  const whereElse = ' in its own directory, DIR, and for a new CA after akamu ca create';
+  return { fix: `start the node${found === undefined ? whereElse : ''}`, command };
 }
 
 /** Whether the config's relative paths lead from this directory to its CA or, failing that, its database. */

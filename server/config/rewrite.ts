@@ -17,16 +17,12 @@ export interface Edit {
   readonly report: (line: string) => void;
 }
 
-export function addSettings(edit: Edit, cas: readonly { readonly id: string }[] = []): void {
+export function addSettings(edit: Edit): void {
   const { file, text, changes, report } = edit;
   if (changes.length === 0) return;
   keepOriginal(edit, followLinks(file));
   replaceFiles({ path: file, content: withSettings(text, changes) });
-  const lines = changes.map((change) => {
-    const [[section, index]] = change;
-    const which = section === 'ca' && cas.length > 1 ? ` (CA "${cas[Number(index)]!.id}")` : '';
-    return `\n  ${sectionHeader(change)} ${settingLine(change)}${which}`;
-  });
+  const lines = changes.map((change) => `\n  ${sectionHeader(change)} ${settingLine(change)}`);
   report(`added to ${file}:${lines.join('')}`);
 }
 

@@ -122,7 +122,7 @@ ${nodeAddress === undefined ? '' : clusterSections(nodeAddress)}${profileSection
 function nameLines({ caName, organization, takenOver }: Answers): string {
   const comment = takenOver
     ? 'This CA was taken over. Its name and key type come from its certificate.'
-    : 'The CA is created on the first start. Its name cannot be changed afterwards.';
+    : '`akamu ca create` creates the CA. Its name cannot be changed afterwards.';
   const settings = Object.entries(takenOver?.settings ?? { common_name: caName, organization });
   return `# ${comment}\n${settings.map(([name, value]) => `${name} = ${tomlText(value)}\n`).join('')}`;
 }

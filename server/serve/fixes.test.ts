@@ -10,7 +10,7 @@ import { createChecks } from './health.ts';
 
 /** The findings that advise no command, or one that only reads. */
 const WITHOUT_CHANGE = `
-  audit-undelivered ca-files-changed ca-files-unusable ca-rejected ca-reload-failing ca-unmarked
+  audit-undelivered ca-files-changed ca-files-unusable ca-rejected ca-reload-failing
   certificates-expired certificates-overdue certificates-untrusted check-failed clock-skew
   config-blocks-clients config-doubtful crl-refused crl-url-unserved data-differs data-incomplete
   database-unavailable devices-cannot-renew disk-low gossip-missing

@@ -56,7 +56,6 @@ import { shareCrls } from '../features/ca/parent-crls.ts';
 import { warnOfProfiles } from '../features/ca/profiles.ts';
 import { CaWatch } from '../features/ca/watch.ts';
 import { Backfill } from '../features/certificates/queries/backfill.ts';
-import { hasIssued } from '../features/certificates/queries/issued.ts';
 import { StatisticsService } from '../features/certificates/queries/statistics.ts';
 import { ClientOutcomes } from '../features/client-health/outcomes/outcomes.ts';
 import type { ClusterOptions } from '../features/cluster/join.ts';
@@ -168,7 +167,7 @@ export class ServerNode {
     const journal = new Journal(config, log);
     // Before the CAs open, because it may revoke their keys or bring back later ones.
     const store = await journal.open(options.store);
-    const cas = await openAuthorities(config, store, log, hasIssued);
+    const cas = await openAuthorities(config, store, log);
     const secret = await openSecret(config, store, cas.authorities, log);
     return new ServerNode(
       { ...options, store },

@@ -5,7 +5,8 @@
 // in one process.
 
 import { SCHEMA } from '../../core/modules.ts';
-import { refuseNewRoot } from '../features/ca/existing.ts';
+import { isAbsent, missingCa } from '../features/ca/existing.ts';
+import { defaultFirst } from '../features/ca/settings/cas.ts';
 import { awaitStore, logSqliteDriver, warnIfStartHangs } from '../node/store.ts';
 import { NodeListeners } from './listeners.ts';
 import { type NodeOptions, ServerNode } from './node.ts';
@@ -19,8 +20,11 @@ export class Server {
   static async open(options: Omit<NodeOptions, 'store'>): Promise<Server> {
     const { loaded, log } = options;
     // A refused start must leave no database where the volume will be mounted.
-    for (const ca of loaded.config.ca) refuseNewRoot(ca);
-    // The database opens first: it says which CAs exist, and so whether keys may be generated.
+    for (const ca of defaultFirst(loaded.config.ca).filter(isAbsent)) {
+      if (loaded.file !== undefined) throw missingCa(ca);
+      const { createTrialCa } = await import('../features/installation/create-ca.ts');
+      await createTrialCa(loaded.config, ca.id, log);
+    }
     const store = await awaitStore(SCHEMA, loaded.config.database, log);
     const cancelWarning = warnIfStartHangs(store, log);
     try {

@@ -1,11 +1,11 @@
 // `akamu serve` as a child process, with its configuration and all its files in one directory.
 // Never here: imports from the product. Tests reach it as operators and clients do.
 
-import { execFile } from 'node:child_process';
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { execFile, execFileSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { stringify } from 'smol-toml';
+import { parse, stringify } from 'smol-toml';
 import { getText } from './connection.ts';
 import { freeStablePort, freeStablePorts } from './ports.ts';
 import { ServerProcess } from './server-process.ts';
@@ -95,6 +95,7 @@ export class AkamuProcess extends ServerProcess {
   readonly issuerFile: string;
   readonly trustFile: string;
   #options: AkamuOptions;
+  #hasLaunched = false;
 
   private constructor(options: AkamuOptions, port: number, adminPort: number, estPort?: number) {
     const { directory, tls } = options;
@@ -186,8 +187,26 @@ export class AkamuProcess extends ServerProcess {
     this.#configure({ program });
   }
 
+  /** Runs `akamu ca create` for each CA that has no certificate. The first launch does so itself. */
+  createCas(): void {
+    const { clock, environment } = this.#options;
+    const { ca } = parse(readFileSync(this.configFile, 'utf8')) as { ca: Record<string, string>[] };
+    for (const { id, cert_file: certFile } of ca) {
+      if (existsSync(resolve(this.directory, certFile!))) continue;
+      const args = [ENTRY_POINT, 'ca', 'create', '--ca', id!, '--config', this.configFile];
+      execFileSync(process.execPath, [...(clock?.nodeArguments ?? []), ...args], {
+        cwd: this.directory,
+        env: { ...process.env, ...environment },
+        stdio: 'pipe',
+      });
+    }
+  }
+
   override launch(nodeArguments: readonly string[] = this.#options.nodeArguments ?? []): void {
     const { program = ENTRY_POINT, clock } = this.#options;
+    // Earlier releases create their CAs at the first start.
+    if (!this.#hasLaunched && program === ENTRY_POINT) this.createCas();
+    this.#hasLaunched = true;
     super.launch([
       HEAP_FLAG,
       ...(clock?.nodeArguments ?? []),
@@ -207,8 +226,8 @@ export class AkamuProcess extends ServerProcess {
     const { program = ENTRY_POINT, nodeArguments = [], clock } = this.#options;
     const flags = [...(clock?.nodeArguments ?? []), ...nodeArguments];
     const all = [...flags, program, ...args, '--config', this.configFile];
-    return new Promise((resolve) => {
-      execFile(process.execPath, all, (_, out, err) => resolve(out + err));
+    return new Promise((done) => {
+      execFile(process.execPath, all, (_, out, err) => done(out + err));
     });
   }
 

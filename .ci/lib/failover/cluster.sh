@@ -16,7 +16,7 @@ create_cluster() {
     list_names | on "$host" tee -a /etc/hosts >/dev/null
   done
   extract_blocks docs/guide/{install,cluster}.md docs/topics/load-balancers.md
-  follow node1 install/as-a-service.{1,2}
+  follow node1 install/as-a-service.{1,2,3}
   follow node1 cluster/invite-the-other-nodes.1 | tee "$scratch/invitation"
   join node2
   follow node1 cluster/mark-the-first-node.1

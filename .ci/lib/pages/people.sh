@@ -53,7 +53,7 @@ ${address[provider]} login.example.com"
   done
   install_akamu office
   here akamu init --host ca.example.com --port 443 --networks none --yes
-  here sh -ec 'akamu service install --now; cp /var/lib/akamu/data/ca/root.pem .'
+  here sh -ec 'akamu ca create; akamu service install --now; cp /var/lib/akamu/data/ca/root.pem .'
   eventually here akamu ready
   here akamu cert create login.example.com
   for each in crt key; do copy office "login.example.com.$each" provider "login.$each"; done

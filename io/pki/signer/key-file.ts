@@ -46,7 +46,7 @@ export function keyFileText(key: CaKey, access: KeyAccess): string {
   if (password === undefined) {
     if (!access.requireEncryptedKey) return key.toPem();
     throw new OperatorError({
-      problem: 'require_encrypted_key is set, but there is no password',
+      problem: 'the new key must be encrypted, but there is no password',
       fix: SET_PASSWORD,
     });
   }

@@ -21,7 +21,7 @@ export interface KeyAccess {
 }
 
 /** The name of the systemd credential that is used if `key_password_file` is not set. */
-const PASSWORD_CREDENTIAL = 'akamu-key-password';
+export const PASSWORD_CREDENTIAL = 'akamu-key-password';
 export const SET_PASSWORD: string = `set key_password_file, or pass the systemd credential ${PASSWORD_CREDENTIAL}`;
 
 const remembered = new Map<string, string>();

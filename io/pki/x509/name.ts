@@ -31,6 +31,12 @@ export const ATTRIBUTE_LABELS: ReadonlyMap<string, string> = new Map([
 
 export type NameParts = { readonly [part in SubjectPart | 'commonName']?: string | undefined };
 
+/** `text` and `suffix` within `MAX_NAME_PART`. It cuts `text` first, and only between characters. */
+export function fitName(text: string, suffix = ''): string {
+  const start = [...text].slice(0, Math.max(0, MAX_NAME_PART - suffix.length)).join('');
+  return start === '' ? suffix.trimStart().slice(0, MAX_NAME_PART) : start + suffix;
+}
+
 /** DER of a name with the parts that are given, the common name last. */
 export function encodeName(parts: NameParts): Uint8Array {
   const attributes = ([...SUBJECT_PARTS, 'commonName'] as const)

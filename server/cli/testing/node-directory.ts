@@ -1,12 +1,14 @@
-// A directory with a node's config file and CA, as the first start leaves it.
+// A directory with a node's config file and CA, as `akamu ca create` leaves it.
 
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import { renderErrors } from '../../config/error.ts';
-import { openCa } from '../../features/ca/authority/testing/open-ca.ts';
-import { plainConfig } from '../../features/ca/plain-config.ts';
+import { createCa } from '../../features/ca/authority/files/create.ts';
+import { isAbsent } from '../../features/ca/existing.ts';
+import { newCaConfig } from '../../features/ca/plain-config.ts';
+import { defaultFirst } from '../../features/ca/settings/cas.ts';
 import { loadConfig } from '../../testing/config.ts';
 
 /** Creates the directory and makes it the working directory. */
@@ -29,11 +31,10 @@ export function configAt(file: string = 'akamu.toml'): Config {
   return loaded.config;
 }
 
-/** Creates the CAs of the config file in the working directory. */
-export function createCas(): void {
-  const config = configAt();
-  const random = (length: number): Uint8Array => new Uint8Array(randomBytes(length));
-  for (const ca of config.ca) openCa(plainConfig(config, ca), { nowMs: Date.now(), random });
+/** Creates those of these CAs that have no files. Default: all in the working directory's config file. */
+export function createCas(config: Config = configAt(), cas: Config['ca'] = config.ca): void {
+  const context = { nowMs: Date.now(), random: randomBytes };
+  for (const { id } of defaultFirst(cas).filter(isAbsent)) createCa(newCaConfig(config, id), context);
 }
 
 /** Every file below a directory, with its content. */

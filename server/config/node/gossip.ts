@@ -51,7 +51,7 @@ export const GOSSIP = {
     reloadable: true,
     default: false,
     doc:
-      'The cluster has data already, so with an empty database this node creates no CA, and ' +
+      'The cluster has data already, so with an empty database this node ' +
       'waits until it has copied the data from a peer. `akamu cluster join` and ' +
       '`akamu cluster mark` set it, as does the first node once another has joined.',
     breaks: 'If it is set on every node of a new cluster, none of them becomes ready.',

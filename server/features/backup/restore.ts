@@ -54,7 +54,6 @@ import { ownUrl } from '../../config/peer-address.ts';
 import { thisMachine } from '../../host/machine.ts';
 import { expectJournal } from '../../node/journal/stamped-store.ts';
 import { databaseLocation } from '../../node/store.ts';
-import { markCas } from '../installation/mark-cas.ts';
 import { installOn } from '../installation/service.ts';
 import { planServiceAccess } from '../installation/service-access.ts';
 import { InstalledService } from '../installation/systemd/installed-service.ts';
@@ -254,7 +253,6 @@ async function applyPlan(
     return `${lines.join('\n')}\n`;
   });
   for (const warning of distinctExplanations(warnings)) warn(context, warning);
-  if (plan.target.isNew) await markCas(plan.target.file!, context);
   if (!plan.target.needsService) return requireServiceAccess(system, plan, context);
   const options = new Map([['config', servicePaths(system).config]]);
   await installOn(system, options, context, START).catch((error) => {

@@ -1,9 +1,8 @@
-// Opens the configured CAs and checks them against the database, before any key is generated.
-// Invariant: a CA is never created silently, and never opened or created with a database that was
-// used with a different one.
+// Opens the configured CAs and checks them against the database.
+// Invariant: a CA is never created here, and never opened with a database that was used with a
+// different one.
 
-import { hash, randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { hash } from 'node:crypto';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
@@ -11,25 +10,22 @@ import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts'
 import { fromPem } from '../../../io/pki/pem.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
-import { implausibleClockError } from '../../host/build-date.ts';
-import { databaseName } from '../../node/store.ts';
 import type { OpenedCa } from './authority/ca.ts';
-import { CaError } from './authority/config.ts';
+import { caPaths } from './authority/config.ts';
 import type { CaFiles } from './authority/files/ca-files.ts';
 import { firstSecret, readSecretFile } from './authority/files/cluster-secret-file.ts';
-import type { KnownCa } from './authority/files/database-match.ts';
-import { openCaFiles } from './authority/files/open.ts';
+import { type KnownCa, requireSame } from './authority/files/database-match.ts';
+import { loadIfPresent } from './authority/files/open.ts';
 import { copyOf } from './authority/history/replaced-key.ts';
-import { refuseSecondCa } from './existing.ts';
+import { knownCa, missingCa } from './existing.ts';
 import type { Authorities } from './issuers.ts';
 import { sharedCopy } from './key-copies.ts';
 import { type CaInputs, loadCa, loadForStart } from './loader.ts';
 import { NextKeys } from './next-keys.ts';
-import { plainConfig } from './plain-config.ts';
-import { type CaConfig, clusterSecretFile, defaultFirst } from './settings/cas.ts';
+import { clusterSecretFile, defaultFirst } from './settings/cas.ts';
 import { startWarnings } from './start-warnings.ts';
 import { readStoredCas } from './stored.ts';
-import { type CaMetadata, decodeMetadata, keyCopyEntry, keyIdsEntry } from './stored-format.ts';
+import { decodeMetadata, keyCopyEntry, keyIdsEntry } from './stored-format.ts';
 
 /** The loader's inputs on a running node. */
 export interface CaSource extends CaInputs {
@@ -37,18 +33,13 @@ export interface CaSource extends CaInputs {
   readonly secret: ClusterSecret;
 }
 
-/** Whether the database has a certificate from this CA. */
-export type HasIssued = (store: Store, ca: string) => Promise<boolean>;
-
 /** Rejects with a CaError that names the fix. */
 export async function openAuthorities(
   config: Config,
   store: Store,
   log: Log,
-  hasIssued: HasIssued,
 ): Promise<{ readonly authorities: Map<string, OpenedCa>; readonly source: CaSource }> {
   const metadata = await store.meta();
-  for (const ca of config.ca) refuseSecondCa(config, ca, metadata);
   const local = decodeMetadata(metadata);
   const nextKeys = new NextKeys(log);
   const stored = { ...(await readStoredCas(store)), metadata, nextKeys, planned: [] };
@@ -56,19 +47,18 @@ export async function openAuthorities(
   const onDisk = new Map<string, CaFiles>();
   const authorities = new Map<string, OpenedCa>();
   let secret = readSecretFile(clusterSecretFile(config), config.ca)?.secret;
-  // Each CA is checked before the next one may be created.
   for (const ca of defaultFirst(config.ca)) {
-    const keyIds = knownKeyIds(ca.id, local) ?? (await forgottenKeyIds(ca, store, hasIssued));
-    const knownCa = keyIds && { database: databaseName(config.database), keyIds };
     const nowMs = Date.now();
-    refuseByClock(ca, nowMs);
-    const files = openCaFiles(plainConfig(config, ca), { nowMs, random, knownCa });
+    const files = loadIfPresent(caPaths(ca), nowMs);
+    if (files === undefined) throw missingCa(ca);
+    const known = knownCa(config, ca.id, stored);
+    requireSame(known, ca.id, caPaths(ca), files);
     onDisk.set(ca.id, files);
     secret ??= firstSecret(files.issuer.key);
     const authority = loadForStart(config, ca, onDisk, { ...stored, secret }, nowMs);
-    logOpened(config, ca, authority, log);
+    logOpened(authority, log);
     const hasCopy = sharedCopy(ca.id, stored.files) ?? local.keyCopy(ca.id);
-    if (!hasCopy) warnOfOtherKey(authority, knownCa, log);
+    if (!hasCopy && local.keyIds.has(ca.id)) warnOfOtherKey(authority, known!, log);
     authorities.set(ca.id, authority);
   }
   const source = { ...stored, secret: secret! };
@@ -137,54 +127,10 @@ export async function rememberAuthorities(store: Store, authorities: Authorities
   if (meta.size > 0) await store.commit({ records: [], forget: [], meta });
 }
 
-export function knownKeyIds(id: string, local: CaMetadata): ReadonlySet<string> | undefined {
-  const keyIds = local.keyIds.get(id);
-  return keyIds && new Set(keyIds);
-}
-
-/**
- * For a CA with no files and no metadata entry: an empty set if the database has certificates from
- * it, perhaps from other nodes. This scan happens only once in a CA's life.
- */
-async function forgottenKeyIds(
-  { id, keyFile, certFile }: CaConfig,
-  store: Store,
-  hasIssued: HasIssued,
-): Promise<ReadonlySet<string> | undefined> {
-  if (existsSync(keyFile) || existsSync(certFile)) return undefined;
-  return (await hasIssued(store, id)) ? new Set() : undefined;
-}
-
-function logOpened(config: Config, ca: CaConfig, authority: OpenedCa, log: Log): void {
-  const { id, formerIds, keyType, expiresMs, created, rootPem } = authority;
-  if (created !== undefined) {
-    const root_sha256 = rootPem && fingerprint(rootPem);
-    // The first node of a cluster is expected to create the CA. On any other, it may be a mistake.
-    const isFounder = config.gossip?.discovery === true && config.gossip.peers.length === 0;
-    log[isFounder ? 'info' : 'warn']('ca', `created ${created}`, {
-      id,
-      root_sha256,
-      file: ca.certFile,
-    });
-  }
+function logOpened({ id, formerIds, keyType, expiresMs }: OpenedCa, log: Log): void {
   const expires = new Date(expiresMs).toISOString();
   const former = formerIds.length > 0 && { former_ids: formerIds.join(' ') };
   log.info('ca', 'opened', { id, key_type: keyType, expires, ...former });
-}
-
-/** A CA created while the clock is years behind would already have expired. */
-export function refuseByClock({ id, keyFile, certFile }: CaConfig, nowMs: number): void {
-  if (existsSync(keyFile) || existsSync(certFile)) return;
-  const reason = implausibleClockError(nowMs);
-  if (reason === undefined) return;
-  throw new CaError({
-    problem: `cannot create CA "${id}": ${reason}`,
-    fix: 'set the clock, then start again',
-  });
-}
-
-function random(length: number): Uint8Array {
-  return new Uint8Array(randomBytes(length));
 }
 
 /** As `openssl x509 -noout -fingerprint -sha256` shows it. */
@@ -194,9 +140,9 @@ export function fingerprint(pem: string): string {
 }
 
 /** Earlier releases kept no copy of the key, so files that change during the upgrade lose it. */
-function warnOfOtherKey({ id, keyIds }: OpenedCa, knownCa: KnownCa | undefined, log: Log): void {
+function warnOfOtherKey({ id, keyIds }: OpenedCa, known: KnownCa, log: Log): void {
   const [own] = keyIds;
-  if (knownCa === undefined || knownCa.keyIds.size === 0 || knownCa.keyIds.has(own!)) return;
+  if (known.keyIds.has(own!)) return;
   const message =
     'the CA has a new key: earlier EAB keys stop working, as do CRL and OCSP for earlier certificates';
   const fix = 'restore the previous files and the database, start once, then replace the files';

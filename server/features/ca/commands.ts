@@ -4,7 +4,7 @@ import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { type Command, lazy, type Option } from '../../cli/command.ts';
 import { DRY_RUN, JSON_OPTION, SERVER_CONFIG, SERVER_OPTIONS, YES } from '../../cli/options.ts';
 
-const CA_OPTION: Option = {
+export const CA_OPTION: Option = {
   name: 'ca',
   value: 'ID',
   doc: 'ID of the [[ca]] to use. Default: the default CA.',
@@ -84,7 +84,7 @@ export const CA_COMMANDS: readonly Command[] = [
     words: ['ca', 'csr'],
     summary: 'Print a CSR for a parent CA to sign.',
     details: [
-      'The request is for the current intermediate key and name. Before the first start, this',
+      'The request is for the current intermediate key and name. For a new CA, this',
       'generates key_file. Install the signed certificate with `akamu ca import`.',
     ],
     options: [
@@ -312,7 +312,7 @@ export const CA_COMMANDS: readonly Command[] = [
     words: ['ca', 'token'],
     summary: 'Set up an existing CA key in a PKCS#11 token.',
     details: [
-      'Set key_file to a pkcs11: URI first. A new CA needs no such step: the first start, or',
+      'Set key_file to a pkcs11: URI first. A new CA needs no such step: `akamu ca create`, or',
       '`akamu ca csr`, generates its key in the token.',
     ],
     options: [

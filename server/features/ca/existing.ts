@@ -1,47 +1,72 @@
-// Keeps a node that starts without its data volume from creating a second root. Only its config file
-// can tell it that there is one: `existing` in [[ca]], or `existing_cluster` in [gossip].
+// Tells whether a CA exists already, on this host or elsewhere, so that it never gets a second root.
 // Invariant: only the CA's files or the cluster's data lift a guard. Failed starts and a replayed
 // journal also write to a database, so its mere existence proves nothing.
 
 import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { isEstablishedIn } from '../../../core/crdt/metadata.ts';
 import type { Config } from '../../config/config.ts';
-import type { Change } from '../../config/edit.ts';
+import { databaseName } from '../../node/store.ts';
 import { type AuthorityConfig, CaError } from './authority/config.ts';
+import { type KnownCa, keyIdsOf } from './authority/files/database-match.ts';
 import { readCertFile } from './authority/files/read.ts';
+import { readableCertificates } from './authority/history/chain-record.ts';
+import { replicatedIds } from './former-ids.ts';
+import type { CaDatabase } from './stored.ts';
+import { decodeMetadata, decodeOwner } from './stored-format.ts';
 
 type Metadata = ReadonlyMap<string, string>;
 type Ca = Pick<AuthorityConfig, 'id' | 'existing' | 'keyFile' | 'certFile'>;
+
+const FIND_FILES =
+  "copy its files from another node, mount the node's data volume, work in the node's own " +
+  'directory, or restore a backup with --ca-files';
 
 export function awaitsClusterData({ gossip }: Config, metadata: Metadata): boolean {
   return gossip?.existingCluster === true && !isEstablishedIn(metadata);
 }
 
-/** Throws CaError if this node would create a CA that its cluster may have already. */
+/** Whether this host has neither a certificate nor a key file of the CA. */
+export function isAbsent({ keyFile, certFile }: Ca): boolean {
+  return !existsSync(keyFile) && readCertFile('cert_file', certFile) === undefined;
+}
+
+export function missingCa({ id, certFile }: Ca): CaError {
+  return new CaError({
+    problem: `CA "${id}" does not exist here: ${resolve(certFile)} is missing`,
+    fix: `if the CA exists elsewhere, ${FIND_FILES}. Only for a new CA, run on one node`,
+    command: `akamu ca create${id === 'default' ? '' : ` --ca ${id}`}`,
+  });
+}
+
+/** Throws CaError if the node is a member of a cluster, but does not know which CAs that has. */
 export function refuseSecondCa(config: Config, ca: Ca, metadata: Metadata): void {
-  if (awaitsClusterData(config, metadata)) requireCertificate(ca, '[gossip] existing_cluster');
+  if (awaitsClusterData(config, metadata))
+    throw existsElsewhere(ca, '[gossip] has existing_cluster = true');
 }
 
-/** Throws CaError if a start would create a CA that has been created before. */
+/** Throws CaError if the config file says that a missing CA has been created before. */
 export function refuseNewRoot(ca: Ca): void {
-  if (ca.existing && !existsSync(ca.keyFile)) requireCertificate(ca, '[[ca]] existing');
+  if (ca.existing && isAbsent(ca)) throw existsElsewhere(ca, '[[ca]] has existing = true');
 }
 
-function requireCertificate({ id, certFile }: Ca, setting: string): void {
-  if (readCertFile('cert_file', certFile)) return;
-  throw new CaError({
-    problem: `${certFile} is missing, and a node with ${setting} = true does not create CA "${id}"`,
-    fix:
-      "mount the node's data volume, or start it in its own directory. If the volume is " +
-      'lost, restore a backup with --ca-files, or copy the CA files and the cluster secret ' +
-      'from a peer. Remove that setting only to start again with a new root',
+export function existsElsewhere({ id, certFile }: Ca, evidence: string): CaError {
+  return new CaError({
+    problem: `${resolve(certFile)} is missing, and CA "${id}" must not get a new root, because ${evidence}`,
+    fix: FIND_FILES,
   });
 }
 
-/** `existing = true` for each CA that has been created, unless the operator has set that key. */
-export function missingMarks({ ca }: Config): readonly Change[] {
-  return ca.flatMap(({ existing, certFile }, index): Change[] => {
-    const isUnmarked = existing === undefined && existsSync(certFile);
-    return isUnmarked ? [[['ca', index, 'existing'], true]] : [];
-  });
+/** What this node remembers of the CA, or else what the nodes that have it have replicated. */
+export function knownCa(
+  { database }: Config,
+  id: string,
+  { files, metadata }: CaDatabase,
+): KnownCa | undefined {
+  const remembered = decodeMetadata(metadata).keyIds.get(id);
+  const own = files.filter(({ ca }) => decodeOwner(ca).id === id);
+  if (remembered === undefined && own.length === 0) return undefined;
+  // The other files may all be under a later root.
+  const replicated = replicatedIds(own).length > 0 ? own.flatMap(readableCertificates) : [];
+  return { database: databaseName(database), keyIds: new Set(remembered ?? keyIdsOf(replicated)) };
 }

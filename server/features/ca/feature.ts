@@ -9,7 +9,6 @@ export const caFeature: Feature = {
     ...(await import('./checks.ts')).CA_CHECKS,
     ...(await import('./load-checks.ts')).caLoadChecks(),
     (await import('./subordinates/check.ts')).SUBORDINATE_CHECK,
-    (await import('./unmarked-check.ts')).UNMARKED_CA_CHECK,
   ],
   commands: CA_COMMANDS,
   settings: async () => (await import('./settings/cas.ts')).settings,

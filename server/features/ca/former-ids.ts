@@ -1,7 +1,7 @@
 // Recognizes a CA whose `id` was edited. Certificates, revocations and later keys stay stored under
 // the ID that they were made with, so the CA answers to all its IDs. A node knows them from its copies
-// of first keys (key-copies.ts). Once a CA has several, it replicates a file for each, for the nodes
-// that join later or still have the old `id`.
+// of first keys (key-copies.ts). Once a node has several IDs, it replicates a file for each, for the
+// nodes that join later, still have the old `id`, or have yet to get a CA.
 // Invariant: two IDs name one CA only if their first keys are the same issuer. An ID that is in the
 // config file is never a former one.
 
@@ -53,9 +53,8 @@ export function identify(
   return { first, formerIds };
 }
 
-/** The files that link a CA's IDs; none if it has only one. */
+/** The files that tie a CA's IDs to its first key. */
 export function idFiles({ id, formerIds, issuer }: OpenedCa): readonly CaFile[] {
-  if (formerIds.length === 0) return [];
   const pem = toPem('CERTIFICATE', issuer.certificate.der);
   return [id, ...formerIds].map((each) => ({ ca: pseudoId(each, 'id'), pem, atMs: 0 }));
 }
@@ -66,7 +65,9 @@ export async function shareIds(
   stored: readonly CaFile[],
   share: ShareFile,
 ): Promise<void> {
-  for (const file of [...authorities.values()].flatMap(idFiles)) {
+  const files = [...authorities.values()].flatMap(idFiles);
+  // Every node of the cluster has the only CA.
+  for (const file of files.length > 1 ? files : []) {
     if (stored.every(({ ca }) => ca !== file.ca)) await share(file.ca, file);
   }
 }

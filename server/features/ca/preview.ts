@@ -4,18 +4,13 @@
 
 import type { NameConstraints } from '../../../core/lib/names/name-constraints.ts';
 import { pendingPath } from '../../../io/files/durable-files.ts';
-import { FileError } from '../../../io/files/operator-file.ts';
-import { requireLength } from '../../../io/files/passphrase.ts';
 import { sequence } from '../../../io/pki/der.ts';
-import { passwordFileOf, readPassword, SET_PASSWORD } from '../../../io/pki/signer/password.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import { readExtensions } from '../../../io/pki/x509/extension-reader.ts';
 import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
 import type { Signer } from '../../../io/pki/x509/signer.ts';
 import type { Config } from '../../config/config.ts';
-import { databaseName } from '../../node/store.ts';
-import { knownKeyIds, refuseByClock } from './authorities.ts';
 import type { OpenedCa } from './authority/ca.ts';
 import { constraintsIn } from './authority/chain/limits.ts';
 import { nameConstraints, withoutPlaceholders } from './authority/chain/name-constraints.ts';
@@ -26,12 +21,11 @@ import { matchFiles, requireNeither } from './authority/files/open.ts';
 import { publicHalf } from './authority/files/public-half.ts';
 import { readCertFile, withFileName } from './authority/files/read.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
-import { refuseNewRoot, refuseSecondCa } from './existing.ts';
+import { knownCa, refuseNewRoot, refuseSecondCa } from './existing.ts';
 import { type CaInputs, type FilesByCa, loadForStart } from './loader.ts';
 import type { CaConfig } from './settings/cas.ts';
-import { decodeMetadata } from './stored-format.ts';
 
-/** Undefined if the start would create the CA. Throws CaError. */
+/** Undefined if the CA has no files. Throws CaError. */
 export function previewFiles(
   ca: CaConfig,
   key: Signer | 'locked' | undefined,
@@ -49,7 +43,7 @@ export function previewFiles(
   return undefined;
 }
 
-/** Undefined if the start would create the CA. Throws CaError if the start would. */
+/** Undefined if the CA has yet to be created. Throws CaError if it must not be, or cannot be opened. */
 export function previewCa(
   config: Config,
   ca: CaConfig,
@@ -57,18 +51,14 @@ export function previewCa(
   inputs: CaInputs,
   nowMs: number,
 ): OpenedCa | undefined {
-  refuseSecondCa(config, ca, inputs.metadata);
-  const keyIds = knownKeyIds(ca.id, decodeMetadata(inputs.metadata));
-  const knownCa = keyIds && { database: databaseName(config.database), keyIds };
+  const known = knownCa(config, ca.id, inputs);
   const files = onDisk.get(ca.id);
   if (files === undefined) {
-    refuseByClock(ca, nowMs);
-    const root = readCertFile('root certificate file', ca.rootCertFile)?.certificates[0];
-    requireUnused(knownCa, ca.id, caPaths(ca), root);
-    if (!isTokenUri(ca.keyFile)) checkNewPassword(ca);
+    refuseSecondCa(config, ca, inputs.metadata);
+    requireUnused(known, ca.id, caPaths(ca));
     return undefined;
   }
-  requireSame(knownCa, ca.id, caPaths(ca), files);
+  requireSame(known, ca.id, caPaths(ca), files);
   const hasLockedKeys = inputs.secret === undefined || ca.nextKeyFiles.some(isTokenUri);
   const standIns = () =>
     inputs.files.flatMap(readableCertificates).flatMap((each) => publicHalf(each) ?? []);
@@ -80,13 +70,6 @@ export function previewCa(
 export function plannedConstraints(ca: CaConfig): readonly NameConstraints[] {
   const extensions = readExtensions(sequence(...nameConstraints(ca.nameConstraints)), 'the CA');
   return constraintsIn({ extensions }).map(({ names }) => withoutPlaceholders(names));
-}
-
-function checkNewPassword(ca: CaConfig): void {
-  const file = passwordFileOf(ca);
-  if (file !== undefined) requireLength(readPassword(file), file);
-  else if (ca.requireEncryptedKey)
-    throw new FileError(ca.keyFile, 'needs a password', SET_PASSWORD, 'ENOKEY');
 }
 
 /** The issuing key, going by the certificates alone, which may be in any order. */

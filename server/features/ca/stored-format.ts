@@ -16,7 +16,7 @@ const FILE_ROLES = [
   'first',
   // A certificate or a CRL from some node's CA files (installed-certificates.ts, parent-crls.ts).
   'installed',
-  // The first key's certificate, which links the IDs of a renamed CA (former-ids.ts).
+  // The first key's certificate, which says which CA an ID stands for (former-ids.ts).
   'id',
 ] as const;
 type FileRole = (typeof FILE_ROLES)[number];

@@ -82,7 +82,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     summary: 'Record in the config file that this node has peers.',
     details: [
       'Adds [gossip] peers and existing_cluster, if they are missing. If the node ever starts without',
-      'its data, it then finds its peers, and creates no second root. Run this on the first node once',
+      'its data, it then finds its peers, and waits for their data. Run this on the first node once',
       'another has joined. The node must be running, and needs no reload or restart.',
     ],
     options: [SERVER_CONFIG],

@@ -9,7 +9,7 @@ import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
 import { concludeJoinRequest, makeJoinRequest } from '../../../io/peer/channel/join-config.ts';
 import { PeerClient, type PeerResponse } from '../../../io/peer/https-client.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
-import type { ClientTls } from '../../../io/pki/client-tls.ts';
+import { type ClientTls, hostTls } from '../../../io/pki/client-tls.ts';
 import { printable } from '../../../io/printable.ts';
 import { stableAddress } from '../../../io/stable-address.ts';
 import { checkFormat } from '../../config/setting/format.ts';
@@ -71,12 +71,26 @@ export async function fetchJoinConfig(
       );
       return { url, ownAddress, settings };
     }
-    const known = await post(KNOWN_PATH, new Uint8Array());
-    if (known.status === 405) return { url, ownAddress, settings: undefined };
+    if (await isNode(client, url)) return { url, ownAddress, settings: undefined };
     throw new OperatorError(withContext(url, NO_NODE));
   } finally {
     client.close();
   }
+}
+
+/** One of these gossip URLs at which a node responds. */
+export async function findRunningNode(urls: readonly string[]): Promise<string | undefined> {
+  const client = new PeerClient(hostTls);
+  const responds = await Promise.all(urls.map((url) => isNode(client, url)));
+  client.close();
+  return urls.find((_, index) => responds[index]);
+}
+
+async function isNode(client: PeerClient, url: string): Promise<boolean> {
+  const { maxBytes, timeoutMs } = GOSSIP_PATHS.fast;
+  const request = { url, path: KNOWN_PATH, headers: {}, body: new Uint8Array() };
+  const response = await client.post({ ...request, timeoutMs, maxBytes }).catch(() => undefined);
+  return response?.status === 405;
 }
 
 /** Explains an error response. Undefined if it did not clearly come from an Akamu node. */

@@ -130,6 +130,6 @@ function casHere(remote: unknown, cas: readonly CaLocations[]): readonly object[
   const settings = (remote ?? []) as readonly JsonObject[];
   return cas.map((ca, index) => {
     const { key, cert } = localCaPaths(ca);
-    return { ...settings[index], existing: true, key_file: key, cert_file: cert };
+    return { ...settings[index], key_file: key, cert_file: cert };
   });
 }

@@ -23,7 +23,7 @@ import {
   secretFileProtection,
 } from '../ca/authority/files/cluster-secret-file.ts';
 import { openKey } from '../ca/authority/files/read.ts';
-import { awaitsClusterData } from '../ca/existing.ts';
+import { awaitsClusterData, missingCa } from '../ca/existing.ts';
 import { type Authorities, missingKeyError } from '../ca/issuers.ts';
 import { withJournal } from '../ca/journal.ts';
 import type { FilesByCa } from '../ca/loader.ts';
@@ -57,6 +57,7 @@ export async function checkCas(
       const inputs = { ...stored, secret, nextKeys: { of: () => keys }, planned: [] };
       const opened = previewCa(config, ca, onDisk, inputs, nowMs);
       if (opened !== undefined) authorities.set(ca.id, opened);
+      else if (existsSync(config.sourceFile)) addMissingCa(config, ca, stored, report);
       const planned = ownNameWarnings(config, ca.id, opened ? [] : plannedConstraints(ca));
       for (const warning of planned) addWarning(config, report, { ...warning, id: ca.id });
     };
@@ -78,7 +79,18 @@ export async function checkCas(
   return authorities;
 }
 
-/** `readable`: the CAs whose files have no error, including those that the start would create. */
+/** A new node's config file can be checked before its CA is created. */
+function addMissingCa(config: Config, ca: CaConfig, stored: CaDatabase, report: CheckReport): void {
+  const error = missingCa(ca);
+  const blocksClients = stored.metadata.size > 0;
+  report.add(caSettings(config, ca), {
+    message: error.problem,
+    fix: adviceText(error),
+    blocksClients,
+  });
+}
+
+/** `readable`: the CAs whose files have no error, including those that have yet to be created. */
 function readFiles(config: Config, report: CheckReport, nowMs: number) {
   const onDisk = new Map<string, CaFiles>();
   const readable = defaultFirst(config.ca).filter((ca) => {

@@ -10,6 +10,7 @@ import {
   SERVER_OPTIONS,
   YES,
 } from '../../cli/options.ts';
+import { CA_OPTION } from '../ca/commands.ts';
 import { addressOption } from '../cluster/commands.ts';
 
 export const INSTALLATION_COMMANDS: readonly Command[] = [
@@ -86,6 +87,16 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
       FORCE,
     ],
     run: lazy(async () => (await import('./init.ts')).initialize),
+  },
+  {
+    words: ['ca', 'create'],
+    summary: "Create a CA, and print its root's fingerprint.",
+    details: [
+      'Generates the keys and certificates of a [[ca]] in the config file. No node starts without',
+      'them. In a cluster, run this on one node, and copy the files to the others.',
+    ],
+    options: [SERVER_CONFIG, CA_OPTION],
+    run: lazy(async () => (await import('./create-ca.ts')).createCaCommand),
   },
   {
     words: ['service', 'install'],

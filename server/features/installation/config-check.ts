@@ -60,7 +60,7 @@ export async function checkOn(
   if (denied.length > 0) return refuse(locate(denied), context, asJson);
   const report = new CheckReport({
     isStartOnly: values.has('start-only'),
-    hasCredentials: service?.hasCredentials,
+    hasCredentials: service && service.credentials.length > 0,
   });
   // Imported lazily: errors in the text can be reported without the certificate code.
   const { checkNamedFiles } = await import('./named-files.ts');

@@ -47,7 +47,10 @@ export async function initialize(values: OptionValues, context: Context): Promis
   const schema = await context.schema();
   // Scripts that pass no further options rely on getting the full file.
   if (values.has('full') || !(values.has('yes') || given || context.prompt)) {
-    return write(exampleConfig(schema), `edit it, then run: akamu config check${file.option}`);
+    return write(
+      exampleConfig(schema),
+      `edit it, then run: akamu config check${file.option}\nfor a new CA, then run: akamu ca create${file.option}`,
+    );
   }
   const existing = dirname(resolve(file.path)) === process.cwd() ? earlierCa(schema) : undefined;
   const origin: Origin = existing ? { kind: 'existing', ...existing } : { kind: 'new' };
@@ -55,7 +58,9 @@ export async function initialize(values: OptionValues, context: Context): Promis
   if (answers.keyPasswordFile) providePassword(answers.keyPasswordFile, context);
   const { program } = thisMachine();
   const next = [
-    'review it; the CA name cannot be changed after the first start',
+    existing
+      ? 'review it'
+      : `review it, because the CA's name is permanent, and run: ${program} ca create${file.option}`,
     `then, as root: ${program} service install --now${file.option}`,
     `or, without systemd${needsRoot(answers) ? ', as root' : ''}: ${program} serve${file.option}`,
     ...(answers.nodeAddress ? [`to add nodes once it runs: ${program} cluster invite`] : []),

@@ -64,11 +64,11 @@ function settingAccess(config: Config, { path, file, use }: FileSetting): readon
     const ends = ['', '-wal', '-shm', '.lock'];
     return [create, ...ends.flatMap((end) => ifPresent(path, file + end, 'write'))];
   }
-  const isFirstStart = isMissing(config.ca[typeof index === 'number' ? index : 0]!.certFile);
-  // The root key and the first operator's files may be taken away after the first start.
-  if (!isFirstStart && (key === 'root_key_file' || section === 'admin')) return [];
+  const isNew = isMissing(config.ca[typeof index === 'number' ? index : 0]!.certFile);
+  // The root key and the first operator's files may be taken away later.
+  if (!isNew && (key === 'root_key_file' || section === 'admin')) return [];
   if (!isMissing(file)) return [read];
-  return isFirstStart || section !== 'ca' ? [create] : [];
+  return isNew || section !== 'ca' ? [create] : [];
 }
 
 function logAccess(config: Config): readonly Access[] {

@@ -2,11 +2,16 @@
 // Invariant: planning changes nothing, and a file that another service's group may need is left alone.
 
 import { chmodSync, existsSync, lstatSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { dirname, matchesGlob, resolve } from 'node:path';
 import { isPublic } from '../../../io/files/ownership.ts';
 import { hasAcl } from '../../../io/files/replace.ts';
 import { makeDurable } from '../../../io/files/sync.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
+import {
+  type KeyAccess,
+  PASSWORD_CREDENTIAL,
+  passwordFileOf,
+} from '../../../io/pki/signer/password.ts';
 import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { AccessGrant } from '../../cli/command.ts';
 import type { Config } from '../../config/config.ts';
@@ -43,11 +48,18 @@ export function planServiceAccess(
 /** Runs `akamu` as the user of the service, if that is someone else. Returns the error if it fails. */
 export function tryAsService({ file }: LoadedConfig, args: readonly string[]): string | undefined {
   const system = thisSystem();
-  const { command } = servicePaths(system);
-  if (file === undefined || !existsSync(command)) return undefined;
+  const command = [servicePaths(system).command, '/usr/bin/akamu'].find(existsSync);
+  if (file === undefined || command === undefined) return undefined;
   const service = InstalledService.using(file, system);
   if (!service?.isOtherUser) return undefined;
   return service.run(command, ...args, '--config', resolve(file));
+}
+
+/** Whether the installed service gets a key password from systemd, and this process has none. */
+export function lacksServicePassword({ file }: LoadedConfig, ca: KeyAccess): boolean {
+  const service = file === undefined ? undefined : InstalledService.find(file, thisSystem());
+  const hasPassword = service?.credentials.some((name) => matchesGlob(PASSWORD_CREDENTIAL, name));
+  return hasPassword === true && passwordFileOf(ca) === undefined;
 }
 
 /** For the key passwords and PINs that the service cannot read, as `init` or a plain copy leaves them. */

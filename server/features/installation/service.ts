@@ -4,13 +4,14 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { explainError } from '../../../core/lib/explanation.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
-import { requireConfig } from '../../cli/server-command.ts';
+import { requireConfig, warn } from '../../cli/server-command.ts';
 import { DEFAULT_CONFIG_FILE, type LoadedConfig, loadConfig } from '../../config/load.ts';
 import { thisMachine } from '../../host/machine.ts';
-import { markCas } from './mark-cas.ts';
+import { isAbsent, missingCa } from '../ca/existing.ts';
 import { installService } from './systemd/service.ts';
 import { startWithBackups } from './systemd/start.ts';
 import { hasSystemd, type System, servicePaths, thisSystem } from './systemd/system.ts';
@@ -52,12 +53,14 @@ export async function installOn(
     isForced: values.has('force'),
     report,
   });
-  await markCas(paths.config, context);
   for (const { path, source } of loaded.config.externalSecrets) {
     if (!('env' in source)) continue;
     report(`set ${source.env} for the service with: systemctl edit akamu`);
     if (path[0] === 'database') report('and for its backups with: systemctl edit akamu-backup');
   }
+  const missing = requireConfig(loaded.config.schema, paths.config, 'none').config.ca.find(isAbsent);
+  if (missing !== undefined && values.has('now')) throw missingCa(missing);
+  if (missing !== undefined) warn(context, explainError(missingCa(missing)));
   if (values.has('now')) return startWithBackups(system, context);
   report(`next: ${next ?? `systemctl ${isEnabled ? 'restart' : 'enable --now'} akamu`}`);
 }

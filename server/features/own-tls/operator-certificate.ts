@@ -15,7 +15,7 @@ import {
 } from '../../../io/pki/x509/extensions.ts';
 import { keyIdOf } from '../../../io/pki/x509/issuer.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
-import { encodeName, MAX_NAME_PART } from '../../../io/pki/x509/name.ts';
+import { encodeName, fitName } from '../../../io/pki/x509/name.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
 import type { CertificateAuthority } from '../ca/authority/ca.ts';
 import { serialText } from '../ca/authority/leaves/issue.ts';
@@ -63,7 +63,7 @@ export function issueToOperator(
       ...validity,
       spki,
       issuer: issuer.certificate.subject,
-      subject: encodeName({ commonName: name.slice(0, MAX_NAME_PART) }),
+      subject: encodeName({ commonName: fitName(name) }),
       extensions: [
         keyUsage(['digitalSignature']),
         extKeyUsage(['clientAuth']),

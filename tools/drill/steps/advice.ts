@@ -29,13 +29,6 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
     isPossible: ({ isHalted }) => isHalted,
     run: replaceKey,
   },
-  'ca-unmarked': {
-    advice: /add existing = true/,
-    run: (context) =>
-      reloadNodes(context, ({ ca }) => {
-        for (const each of ca) each['existing'] = true;
-      }),
-  },
   'certificates-rejected': {
     advice: /revoke it and its predecessors/,
     weight: 6,

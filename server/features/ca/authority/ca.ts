@@ -57,8 +57,6 @@ export interface CertificateAuthority {
   readonly spkiHashes: ReadonlySet<string>;
   /** Identifiers of those keys and of their parent's key, used to recognize the CA later. */
   readonly keyIds: ReadonlySet<string>;
-  /** Describes what was just created; undefined if everything already existed. */
-  readonly created: string | undefined;
   /** Unix milliseconds at which the issuing certificate expires. */
   readonly expiresMs: number;
   /** The issuing certificate's notBefore, and the expiry of the top of its chain. */
@@ -130,7 +128,7 @@ export function buildAuthority(
   secret?: ClusterSecret,
 ): CertificateAuthority {
   const { id, formerIds = [] } = config;
-  const { issuer, parents, rootList, created } = files;
+  const { issuer, parents, rootList } = files;
   const alternate = alternateChain(issuer.certificate, files);
   const all = [issuer.certificate, ...parents];
   const top = all.at(-1)!;
@@ -160,7 +158,6 @@ export function buildAuthority(
     spkiHashes,
     serialFingerprint: Buffer.from(hkdfExpand(serialSecret, 'fingerprint')).toString('hex', 0, 8),
     keyIds: keyIdsOf(all),
-    created,
     expiresMs: issuer.certificate.notAfterMs,
     startsMs: issuer.certificate.notBeforeMs,
     rootExpiresMs: top.notAfterMs,

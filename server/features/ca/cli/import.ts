@@ -1,5 +1,5 @@
 // `akamu ca csr` and `akamu ca import`: run Akamu under a root whose key is somewhere else. Both
-// also work before the first start, when there is no certificate yet.
+// also work for a new CA, which has no certificate yet.
 // Invariant: an existing key is never overwritten.
 
 import { existsSync } from 'node:fs';

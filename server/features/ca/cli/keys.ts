@@ -33,7 +33,7 @@ import {
   readSecretFile,
   writeSecretFile,
 } from '../authority/files/cluster-secret-file.ts';
-import { createCa, creationInProgress } from '../authority/files/create.ts';
+import { createCa } from '../authority/files/create.ts';
 import {
   parseCertificates as certificatesInPem,
   matchIssuer,
@@ -154,7 +154,10 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
 }
 
 /** Like `approve`, and then lets an installed service read the password or PIN that it will need. */
-async function approveWithAccess(command: CaCommand, steps: readonly string[]): Promise<boolean> {
+export async function approveWithAccess(
+  command: CaCommand,
+  steps: readonly string[],
+): Promise<boolean> {
   const { config, values, context } = command;
   const loaded = requireConfig(config.schema, textOption(values, 'config'), 'none');
   const grants = (await context.planServiceAccess?.(loaded)) ?? [];
@@ -243,12 +246,10 @@ async function createWithTokenKey(command: CaCommand): Promise<void> {
     const loaded = requireConfig(config.schema, textOption(values, 'config'), 'database');
     refuseSecondCa(config, ca, (await peekCaDatabase(loaded.config.database)).metadata);
   }
-  const paths = caPaths(ca);
-  const key = await adopt(command, paths.key, `create a CA in ${paths.cert}`);
+  const key = await adopt(command, ca.keyFile, `create a CA in ${ca.certFile}`);
   if (key === undefined) return;
-  const files = createCa(ca, paths, caContext, key);
-  if (files === undefined) throw creationInProgress(paths);
-  context.print(`created ${files.created} in ${paths.cert}\n`);
+  createCa(ca, caContext, key);
+  context.print(`created a CA in ${ca.certFile}\n`);
   context.stderr('next: start the server\n');
 }
 

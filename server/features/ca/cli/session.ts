@@ -3,6 +3,7 @@
 // Invariant: a change is verified before any of it is published or saved.
 
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { MAX_CA_FILE_LENGTH } from '../../../../core/features/ca/files.ts';
 import { PROPAGATION_MS } from '../../../../core/features/ca/rollover.ts';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
@@ -46,11 +47,12 @@ import { saveCertificates, saveKey } from '../authority/files/save.ts';
 import { crlsInPem, MAX_PARENT_CRL_BYTES, TOO_LARGE } from '../authority/history/crl-files.ts';
 import { generationOnDisk, latestGeneration } from '../authority/history/key-history.ts';
 import { waitingText } from '../checks.ts';
+import { missingCa } from '../existing.ts';
 import { readHeldRoots } from '../held-roots.ts';
 import { hostSecret } from '../host-key.ts';
 import { weakerProtection } from '../key-protection.ts';
 import { tryNextKey } from '../next-keys.ts';
-import { plainConfig } from '../plain-config.ts';
+import { newCaConfig, plainConfig } from '../plain-config.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { BACKUP_DUE } from './backup-due.ts';
 import { publishPlan, savePlan } from './chain-plan.ts';
@@ -106,16 +108,15 @@ export async function selectCa(values: OptionValues, context: Context): Promise<
   const clock = implausibleClockError(caContext.nowMs);
   if (clock !== undefined)
     throw new AdminFailure({ problem: clock, fix: 'correct the clock and try again' });
-  return { config, ca: plainConfig(config, ca), caContext, values, context, newKeys: new Map() };
+  const settings = existsSync(ca.certFile) ? plainConfig(config, ca) : newCaConfig(config, ca.id);
+  return { config, ca: settings, caContext, values, context, newKeys: new Map() };
 }
 
 /** Opens an existing CA, even an expired one. */
 export async function openSession(command: CaCommand): Promise<CaSession> {
   const { config, ca, caContext } = command;
   const files = loadIfPresent(caPaths(ca), caContext.nowMs);
-  if (files === undefined) {
-    throw new CaError({ problem: `no CA found in ${ca.certFile}`, ...config.startAdvice });
-  }
+  if (files === undefined) throw missingCa(ca);
   const running = await fetchDatabase(command);
   const secret = hostSecret(config) ?? firstSecret(files.issuer.key);
   if (running === undefined) {

@@ -78,8 +78,8 @@ const CA = {
     example: true,
     reloadable: true,
     doc:
-      'This CA has been created. If its key and certificate are missing, refuse to start instead ' +
-      'of creating a new root. `akamu service install` sets this.',
+      'This CA has been created. If its key and certificate are missing, `akamu ca create` ' +
+      'refuses to create a new root.',
   },
   key_file: {
     type: 'text',
@@ -89,7 +89,7 @@ const CA = {
     default: 'data/ca/key.pem',
     doc:
       'Private key of the intermediate CA, which signs certificates: a file, or a pkcs11: URI ' +
-      'for a key in an HSM. If neither the key nor cert_file exists, Akamu creates both.',
+      'for a key in an HSM. `akamu ca create` generates it.',
     breaks: 'All nodes need the same key.',
   },
   next_key_files: {
@@ -114,8 +114,8 @@ const CA = {
     example: '/run/secrets/ca-key-password',
     doc:
       'File with the password of the key files and the cluster secret. New keys are encrypted ' +
-      'with it; for existing ones, run `akamu ca encrypt`. Default: the systemd credential ' +
-      'akamu-key-password, if there is one.',
+      'with it; for existing ones, run `akamu ca encrypt`. Default: that of the other CAs, or ' +
+      'else the systemd credential akamu-key-password, if there is one.',
     breaks: 'An encrypted key is lost if its password is.',
   },
   require_encrypted_key: {
@@ -199,7 +199,7 @@ const CA = {
     scope: 'node',
     format: 'operator-name',
     default: 'ACME Server',
-    doc: 'Organization (O) of the CA, set when the CA is created.',
+    doc: 'Organization (O) of the CA, set when the CA is created. If unset, it is that of the default CA.',
   },
   organizational_unit: {
     type: 'text',
@@ -371,7 +371,7 @@ export const settings: Settings = {
 
 /** The CAs in the order of the config file, except that the default one comes first. */
 export function defaultFirst(cas: Config['ca']): CaConfig[] {
-  return [...cas].sort((a, b) => Number(b.isDefault) - Number(a.isDefault));
+  return [...cas].sort((a, b) => Number(b.isDefault === true) - Number(a.isDefault === true));
 }
 
 /** The first that exists: the configured path, then the file next to each CA's key. Else the first. */
@@ -387,8 +387,11 @@ export function secretDirectory(config: Pick<Config, 'server' | 'ca'>): string {
 }
 
 function complete(config: Config): Config {
+  // All CAs share the cluster secret, so the least protected key would expose the others.
+  const { keyPasswordFile } = defaultFirst(config.ca).find((each) => each.keyPasswordFile) ?? {};
   const ca = config.ca.map((each) => ({
     ...each,
+    keyPasswordFile: each.keyPasswordFile ?? keyPasswordFile,
     isDefault: each.isDefault ?? config.ca.length === 1,
     rootKeyFile: each.rootKeyFile ?? join(keyFolder(each), 'root-key.pem'),
     rootCertFile: each.rootCertFile ?? join(dirname(each.certFile), 'root.pem'),

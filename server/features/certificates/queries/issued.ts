@@ -4,17 +4,8 @@ import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { serialPrefix } from '../../../../core/lib/serial.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import { scanRecords } from '../../../node/scan-records.ts';
-import type { HasIssued } from '../../ca/authorities.ts';
 import type { IssuedCertificates } from '../../issuance-log/routes.ts';
 import { findCertificates } from './certificates.ts';
-
-export const hasIssued: HasIssued = async (store, ca) => {
-  for await (const record of scanRecords(store, CERTIFICATE.name)) {
-    if (CERTIFICATE.read(record, 'made')?.ca === ca) return true;
-  }
-  return false;
-};
 
 export function certificateSource(reader: Reader): IssuedCertificates {
   return {

@@ -13,7 +13,7 @@ export const UNMARKED_CHECK: Check = check({
       scope: 'node',
       doc:
         'The config file has no `existing_cluster` or no `peers`, so without its data the node ' +
-        'could create a second root, or not find its peers. ' +
+        'could serve an empty CRL, or not find its peers. ' +
         '[Mark the file](provisioning.md#mark-a-node-as-a-member).',
     },
   },
@@ -27,7 +27,7 @@ export const UNMARKED_CHECK: Check = check({
     const gossip = readClusterFile(config)?.gossip ?? config.gossip;
     const missing = missingSettings(gossip, urls);
     if (missing.length === 0) return [];
-    const risk = gossip.existingCluster ? 'not find its peers' : 'create a second root';
+    const risk = gossip.existingCluster ? 'not find its peers' : 'serve an empty CRL';
     const settings = missing.length === 1 ? 'this setting' : 'these settings';
     return [
       {

@@ -16,6 +16,7 @@ import type { LoadedConfig } from '../../../config/load.ts';
 import { caPaths } from '../../ca/authority/config.ts';
 import { portableSecretFile } from '../../ca/authority/files/cluster-secret-file.ts';
 import { loadIfPresent } from '../../ca/authority/files/open.ts';
+import { missingCa } from '../../ca/existing.ts';
 import { clusterSecretFile, isNextKeySetting } from '../../ca/settings/cas.ts';
 import { sharedLogKey } from '../../issuance-log/files.ts';
 import { LOG_KEY_SECTION } from '../../issuance-log/settings.ts';
@@ -61,12 +62,7 @@ export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'setti
     );
   }
   for (const [index, ca] of config.ca.entries()) {
-    if (loadIfPresent(caPaths(ca), Date.now()) === undefined) {
-      throw new OperatorError({
-        problem: `${ca.keyFile} does not exist`,
-        fix: "start this node once to create the CA, and run this command in the server's directory",
-      });
-    }
+    if (loadIfPresent(caPaths(ca), Date.now()) === undefined) throw missingCa(ca);
     const { key, cert, root } = localCaPaths(ca);
     // The new node needs its own access to the token.
     if (!isTokenUri(ca.keyFile)) setAt(table, ['ca', index, 'key_file'], carry(ca.keyFile, key));

@@ -70,7 +70,6 @@ export function newConfig(
   setAt(table, ['gossip', 'discovery'], true);
   setAt(table, ['gossip', 'existing_cluster'], true);
   setAt(table, ['gossip', 'peers'], peers);
-  for (const index of theirs.ca.keys()) setAt(table, ['ca', index, 'existing'], true);
   const text = HEADER + stringify(table);
   return { text, config: parsed(schema, text), theirs };
 }

@@ -8,7 +8,7 @@ import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
-import { configAt } from '../../../cli/testing/node-directory.ts';
+import { configAt, createCas } from '../../../cli/testing/node-directory.ts';
 import { renderErrors } from '../../../config/error.ts';
 import type { Check } from '../../../health/check.ts';
 import type { Listeners } from '../../../http/listeners.ts';
@@ -29,6 +29,8 @@ export class FileNode {
   checks: readonly Check[] | undefined;
   /** In place of validation over the network. */
   validator: Validator | undefined;
+  /** The IDs of the CAs that it has been launched with. */
+  readonly #launched = new Set<string>();
 
   /** `gossip` continues that section, which is the last. */
   static async create(gossip = '', databaseUrl?: string): Promise<FileNode> {
@@ -93,10 +95,14 @@ ${gossip}\n`;
     return runCommand([...args, '--config', this.file]);
   }
 
+  /** First creates each CA that is new in its config file, as its operator would. */
   async launch(): Promise<void> {
     const write = (line: string) => this.lines.push(line);
     const loaded = loadConfig(this.file);
     if (!loaded.ok) throw new Error(renderErrors(loaded.errors));
+    const added = loaded.config.ca.filter(({ id }) => !this.#launched.has(id));
+    createCas(loaded.config, added);
+    for (const { id } of added) this.#launched.add(id);
     const server = await Server.open({
       loaded,
       readConfig: () => loadConfig(this.file),

@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { textLog } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { createCas } from '../../../cli/testing/node-directory.ts';
 import { openStore } from '../../../node/store.ts';
 import { ServerNode } from '../../../serve/node.ts';
 import { readConfig } from '../../../testing/config.ts';
@@ -39,6 +40,7 @@ key_file = "${this.path(`${folder}/key.pem`)}"\ncert_file = "${this.path(`${fold
 [server]\n${this.server}\n[gossip]\n${cas.join('\n')}\n${this.ca}`;
     const read = readConfig(text, 'test');
     assert.ok(read.ok);
+    createCas(read.config);
     const log = textLog((line) => this.lines.push(line));
     const store = await openStore(SCHEMA, read.config.database, { mustExist: false });
     const loaded = { ...read, file: undefined, text: '' };

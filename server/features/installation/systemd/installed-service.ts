@@ -83,10 +83,10 @@ export class InstalledService {
     return this.#paths('WorkingDirectory').at(-1) ?? '/';
   }
 
-  get hasCredentials(): boolean {
-    return [...this.#settings].some(
-      ([name, words]) => name.includes('Credential') && words.length > 0,
-    );
+  /** The names of its systemd credentials, or patterns for them. */
+  get credentials(): readonly string[] {
+    const settings = [...this.#settings].filter(([name]) => name.includes('Credential'));
+    return settings.flatMap(([, words]) => words.map((word) => word.split(':')[0]!));
   }
 
   get managedDirectories(): readonly string[] {

@@ -17,7 +17,6 @@ import { adviceText, explainError, withAdvice } from '../../../../core/lib/expla
 import { parseListenAddress } from '../../../../io/address.ts';
 import { readIfPresent } from '../../../../io/files/durable-files.ts';
 import { isSameInode } from '../../../../io/files/links.ts';
-import { readTextFile } from '../../../../io/files/operator-file.ts';
 import { type FileUse, permissionAdvice } from '../../../../io/files/permission-advice.ts';
 import { hasAcl, replaceFiles } from '../../../../io/files/replace.ts';
 import { makeDurable } from '../../../../io/files/sync.ts';
@@ -71,8 +70,7 @@ export async function installService(system: System, installation: Installation)
   const paths = servicePaths(system);
   const isInPlace = resolve(loaded.file) === paths.config;
   if (isInPlace) requireNothingLeftBehind(system, loaded);
-  const relocation = planRelocation(system, loaded, isInPlace ? paths.state : process.cwd());
-  const plan = { ...relocation, text: keepingMarks(paths.config, relocation.text) };
+  const plan = planRelocation(system, loaded, isInPlace ? paths.state : process.cwd());
   requireFreeDestination(system, installation, isInPlace ? undefined : plan.text);
   if (!isInPlace || plan.moves.some((move) => !move.keepsOriginal)) {
     await requireStopped(loaded.config);
@@ -129,12 +127,6 @@ export async function installService(system: System, installation: Installation)
   }
   if (hasSystemd(system)) mustRun(system, 'systemctl', 'daemon-reload');
   else report('systemd is not running here, so the unit was not loaded');
-}
-
-/** An installation can be repeated from the same file, although its CAs have been marked since. */
-function keepingMarks(file: string, text: string): string {
-  const installed = existsSync(file) ? readTextFile(file) : text;
-  return installed.replace(/^existing = true\r?\n/gm, '') === text ? installed : text;
 }
 
 /** `text`: the config file to install; undefined if it is in place already. */

@@ -13,7 +13,6 @@ import { localServer, note, requireConfig, warn } from '../../../cli/server-comm
 import type { Config } from '../../../config/config.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
 import { hasNotedBackup } from '../backup-time.ts';
-import { markCas } from '../mark-cas.ts';
 import { type BackupJob, installBackupJob } from './backup-job.ts';
 import { BACKUP_TIMER } from './backup-timer.ts';
 import { InstalledService } from './installed-service.ts';
@@ -55,7 +54,6 @@ async function startNode(system: System, loaded: LoadedConfig, context: Context)
   const readiness = await withStatusLine(context, (draw) =>
     pollReadiness(server, draw, undefined, DOWNLOAD_MS),
   );
-  await markCas(loaded.file!, context);
   if (readiness.state !== 'ready') {
     throw new OperatorError({
       problem: 'the node is not ready, so no backup was made',

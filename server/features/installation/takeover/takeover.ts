@@ -110,12 +110,12 @@ function settingsOf(
   const { keyFile, certFile } = defaults.ca[0]!;
   const paths = { key_file: pathFor(file, keyFile), cert_file: pathFor(file, certFile) };
   return {
-    settings: { ...Object.fromEntries(names), key_type: key.type, ...paths, existing: true },
+    settings: { ...Object.fromEntries(names), key_type: key.type, ...paths },
     allowsClients: limitsOf(ca).allowsPurpose('clientAuth'),
   };
 }
 
-/** A server that is started elsewhere would not find a relative path, and would create a new CA. */
+/** A server that is started elsewhere would not find a relative path. */
 function pathFor(file: ConfigFile, path: string): string {
   return dirname(resolve(file.path)) === process.cwd() ? path : resolve(path);
 }

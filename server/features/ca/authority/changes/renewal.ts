@@ -21,7 +21,7 @@ import {
 import type { RevokedEntry } from '../../../../../io/pki/x509/crl.ts';
 import { type Issuer, makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { type CaKey, isInMemory } from '../../../../../io/pki/x509/keys.ts';
-import { commonNamesOf, MAX_NAME_PART, withCommonName } from '../../../../../io/pki/x509/name.ts';
+import { commonNamesOf, fitName, withCommonName } from '../../../../../io/pki/x509/name.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../../io/printable.ts';
 import { crossSignedIntermediate, leadsToOldRoot, parentsOf } from '../chain/chain.ts';
@@ -216,8 +216,7 @@ export function datedName(
   // A self-signed CA's new root and intermediate get their names from one base, at the same moment.
   const nextMoment = new Date(nowMs + 1).toISOString();
   const names = [time.slice(0, 10), time.slice(0, 23), nextMoment.slice(0, 23)].map((stamp) => {
-    const start = [...base].slice(0, MAX_NAME_PART - stamp.length - 1).join('');
-    return withCommonName(old, `${start} ${stamp}`);
+    return withCommonName(old, fitName(base, ` ${stamp}`));
   });
   return names.find((name) => !taken.some((each) => equalBytes(each, name))) ?? names.at(-1)!;
 }

@@ -6,17 +6,12 @@ import type { RevocationList } from '../../../../../io/pki/x509/crl-reader.ts';
 import type { Issuer } from '../../../../../io/pki/x509/issuer.ts';
 import type { RandomBytes } from '../../../../../io/pki/x509/keys.ts';
 import type { Chain } from '../chain/chain.ts';
-import type { KnownCa } from './database-match.ts';
 
 /** Injected dependencies, such as time and randomness. */
 export interface CaContext {
   /** Unix milliseconds. */
   readonly nowMs: number;
   readonly random: RandomBytes;
-  /** How long to wait for another process that is creating the same CA. Default 10 s. */
-  readonly lockWaitMs?: number;
-  /** If set, opening any other CA fails. */
-  readonly knownCa?: KnownCa | undefined;
 }
 
 /** An intermediate certificate, and its sealed key unless that is in a token. */
@@ -59,6 +54,4 @@ export interface CaFiles {
   readonly revocation?: Revocation;
   /** Reasons why clients may reject issued certificates. */
   readonly warnings?: Chain['warnings'];
-  /** Describes what was just created. */
-  readonly created?: string;
 }

@@ -16,6 +16,7 @@ import type { Issuer } from '../../../../../io/pki/x509/issuer.ts';
 import type { OidName } from '../../../../../io/pki/x509/oids.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import { CaError, type CaPaths } from '../config.ts';
+import { readCertFile } from './read.ts';
 
 /** What a database records about the CA it was used with. */
 export interface KnownCa {
@@ -54,20 +55,17 @@ export function requireSame(
 }
 
 /** Throws CaError if a CA existed before, unless the remaining root is that CA's. */
-export function requireUnused(
-  knownCa: KnownCa | undefined,
-  id: string,
-  paths: CaPaths,
-  root: Certificate | undefined,
-): void {
-  if (knownCa === undefined || (root !== undefined && isSame(knownCa, [root]))) return;
+export function requireUnused(knownCa: KnownCa | undefined, id: string, paths: CaPaths): void {
+  if (knownCa === undefined) return;
+  const root = readCertFile('root certificate file', paths.rootCert)?.certificates[0];
+  if (root !== undefined && isSame(knownCa, [root])) return;
   throw new CaError({
     problem:
       `the files of CA "${id}" (${paths.key} and ${paths.cert}) are missing, but the database ` +
       `${knownCa.database} already knows this CA`,
     fix:
-      'restore the CA files, or copy them from another node of the cluster. To start over with a ' +
-      'new CA, keep this database, and point [database] url at a new one',
+      'copy them from another node, or restore a backup with --ca-files. For a different CA, ' +
+      'choose another id, or keep this database and point [database] url at a new one',
   });
 }
 

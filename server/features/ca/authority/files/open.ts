@@ -1,8 +1,7 @@
-// Loads and checks a CA's files, or creates them on first start.
-// Invariant: files left by an interrupted start are completed, reused or rejected, never mistaken
-// for another CA's.
+// Loads and checks a CA's files.
+// Invariant: files left by an interrupted creation are completed or rejected, never mistaken for
+// another CA's.
 
-import { block } from '../../../../../io/block.ts';
 import { pendingPath, readIfPresent, settle } from '../../../../../io/files/durable-files.ts';
 import { isTokenUri } from '../../../../../io/pki/signer/token-uri.ts';
 import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
@@ -10,11 +9,9 @@ import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { findChain } from '../chain/chain.ts';
 import { validFirst } from '../chain/valid-first.ts';
-import { type AuthorityConfig, CaError, type CaPaths, caPaths } from '../config.ts';
+import { CaError, type CaPaths } from '../config.ts';
 import { crlsInPem } from '../history/crl-files.ts';
-import type { CaContext, CaFiles } from './ca-files.ts';
-import { createCa, creationInProgress } from './create.ts';
-import { requireSame } from './database-match.ts';
+import type { CaFiles } from './ca-files.ts';
 import {
   type CertFile,
   keyMatchesCertificate,
@@ -25,36 +22,11 @@ import {
   withFileName,
 } from './read.ts';
 
-const LOCK_WAIT_MS = 10_000;
-const LOCK_POLL_MS = 25;
-const COMPLETED = 'the remaining CA files after an interrupted start';
-
-/** Reads the CA's files, or creates them if neither key nor certificate exists. Throws CaError. */
-export function openCaFiles(config: AuthorityConfig, caContext: CaContext): CaFiles {
-  const paths = caPaths(config);
-  const waitMs = caContext.lockWaitMs ?? LOCK_WAIT_MS;
-  for (let waitedMs = 0; waitedMs <= waitMs; waitedMs += LOCK_POLL_MS) {
-    const files = withFileName(paths.cert, () => {
-      return loadIfPresent(paths, caContext.nowMs) ?? createCa(config, paths, caContext);
-    });
-    if (files !== undefined) {
-      requireSame(caContext.knownCa, config.id, paths, files);
-      return files;
-    }
-    block(LOCK_POLL_MS);
-  }
-  throw creationInProgress(paths);
-}
-
-/** Reads the CA's files; undefined if neither key nor certificate exists. */
+/** Reads the CA's files; undefined if neither key nor certificate exists. Throws CaError. */
 export function loadIfPresent(paths: CaPaths, nowMs: number): CaFiles | undefined {
   const key = openKey('key_file', paths.key, paths);
-  const settled = readCertFile('cert_file', paths.cert);
-  const cert = settled ?? (key && pendingCert(paths, key));
-  if (key !== undefined && cert !== undefined) {
-    const files = matchFiles(paths, key, cert, nowMs);
-    return settled === undefined ? { ...files, created: COMPLETED } : files;
-  }
+  const cert = readCertFile('cert_file', paths.cert) ?? (key && pendingCert(paths, key));
+  if (key && cert) return withFileName(paths.cert, () => matchFiles(paths, key, cert, nowMs));
   requireNeither(paths, key, cert);
   return undefined;
 }
@@ -62,10 +34,12 @@ export function loadIfPresent(paths: CaPaths, nowMs: number): CaFiles | undefine
 /** Throws CaError for a key without its certificate, or a certificate without its key. */
 export function requireNeither(paths: CaPaths, key?: Signer, cert?: CertFile): void {
   if (key !== undefined) {
-    const restart = isTokenUri(paths.key) ? 'run akamu ca token --new-ca' : 'move the key away';
+    const create = isTokenUri(paths.key)
+      ? 'run akamu ca token --new-ca'
+      : 'move the key away and run akamu ca create';
     throw new CaError({
       problem: `key_file ${paths.key} exists but cert_file ${paths.cert} is missing`,
-      fix: `restore the certificate, install it with akamu ca import, or ${restart} to create a new CA`,
+      fix: `restore the certificate, or install it with akamu ca import. For a new CA, ${create}`,
     });
   }
   if (cert !== undefined) {
@@ -73,12 +47,12 @@ export function requireNeither(paths: CaPaths, key?: Signer, cert?: CertFile): v
       problem: `cert_file ${paths.cert} exists but key_file ${paths.key} is missing`,
       fix: isTokenUri(paths.key)
         ? 'check object= and id= in the URI, or restore the key in the token'
-        : 'restore the key, or move the certificate away to create a new CA',
+        : 'restore the key. For a new CA, move the certificate away and run akamu ca create',
     });
   }
 }
 
-/** Recovers from a start that was interrupted just before its final rename. */
+/** Recovers from a creation that was interrupted just before its final rename. */
 function pendingCert(paths: CaPaths, key: Signer): CertFile | undefined {
   const pem = readIfPresent(pendingPath(paths.cert));
   // If it is gone, the process that was creating this CA has just finished.

@@ -2,9 +2,10 @@
 
 import { NO_CA_RECORDS } from '../../../../../core/features/ca/records.ts';
 import { buildCa, type OpenedCa } from '../ca.ts';
-import type { AuthorityConfig } from '../config.ts';
+import { type AuthorityConfig, caPaths } from '../config.ts';
 import type { CaContext } from '../files/ca-files.ts';
-import { openCaFiles } from '../files/open.ts';
+import { createCa } from '../files/create.ts';
+import { loadIfPresent } from '../files/open.ts';
 import { withFileName } from '../files/read.ts';
 import type { CaHistory } from '../history/ca-history.ts';
 import { requireUsable } from '../history/key-history.ts';
@@ -29,7 +30,9 @@ export const NO_HISTORY: CaHistory = {
 /** Creates the CA's files if there are none. Throws CaError. */
 export function openCa(config: AuthorityConfig, context: TestContext): OpenedCa {
   const inputs = { ...NO_HISTORY, ...context };
-  const files = openCaFiles(config, context);
+  const load = () => loadIfPresent(caPaths(config), context.nowMs);
+  if (load() === undefined) createCa(config, context);
+  const files = load()!;
   return withFileName(config.certFile, () => {
     const history = withHistory(files, config, inputs, context.nowMs);
     requireUsable(history, config.certFile, context.nowMs, false);

@@ -1,0 +1,104 @@
+// Creates a CA: with `akamu ca create`, or at the first start of a trial node.
+// Invariant: no root is created for a CA that the config file, the database or a peer shows to exist.
+
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { isEstablishedIn } from '../../../core/crdt/metadata.ts';
+import type { Log } from '../../../io/log.ts';
+import { readCertificates } from '../../../io/pki/credentials.ts';
+import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
+import { requireThisHost } from '../../cli/remote.ts';
+import { note, requireConfig } from '../../cli/server-command.ts';
+import type { Config } from '../../config/config.ts';
+import { implausibleClockError } from '../../host/build-date.ts';
+import { databaseName } from '../../node/store.ts';
+import { fingerprint } from '../ca/authorities.ts';
+import { type AuthorityConfig, CaError, caPaths } from '../ca/authority/config.ts';
+import { createCa } from '../ca/authority/files/create.ts';
+import { requireUnused } from '../ca/authority/files/database-match.ts';
+import { loadIfPresent } from '../ca/authority/files/open.ts';
+import { approveWithAccess } from '../ca/cli/keys.ts';
+import { selectCa } from '../ca/cli/session.ts';
+import { existsElsewhere, knownCa, refuseNewRoot, refuseSecondCa } from '../ca/existing.ts';
+import { newCaConfig } from '../ca/plain-config.ts';
+import { peek, peekCaDatabase } from '../ca/stored.ts';
+import { findCertificates } from '../certificates/queries/certificates.ts';
+import { findRunningNode } from '../cluster/fetch-settings.ts';
+import { lacksServicePassword } from './service-access.ts';
+
+export async function createCaCommand(values: OptionValues, context: Context): Promise<void> {
+  requireThisHost(values, context.env);
+  const command = await selectCa(values, context);
+  const { ca } = command;
+  const paths = caPaths(ca);
+  if (existsSync(paths.cert)) {
+    throw new CaError({
+      problem: `CA "${ca.id}" already exists in ${resolve(paths.cert)}`,
+      fix: 'for another CA, add a [[ca]] to the config file, and pass its ID as --ca',
+    });
+  }
+  const loaded = requireConfig(command.config.schema, textOption(values, 'config'), 'database');
+  if (loaded.file === undefined) {
+    const fix = 'pass one with --config FILE, or write one with';
+    throw new CaError({ problem: 'there is no config file here', fix, command: 'akamu init' });
+  }
+  refuseNewRoot(ca);
+  const root = existsSync(paths.rootCert) ? 'under its existing root' : 'with a new root';
+  await approveWithAccess(command, []);
+  // The service's user may be the only one who can reach the token or the database.
+  const failure = await context.tryAsService?.(loaded, ['ca', 'create', '--ca', ca.id]);
+  if (failure !== undefined)
+    throw new CaError(`the service's user cannot create the CA:\n${failure}`);
+  if (!existsSync(paths.cert)) {
+    const requireEncryptedKey = ca.requireEncryptedKey || lacksServicePassword(loaded, ca);
+    await create(loaded.config, { ...ca, requireEncryptedKey });
+  }
+  note(context, `created CA "${ca.id}" in ${resolve(paths.cert)}, ${root}`);
+  note(context, "the root's SHA-256 fingerprint, with which users verify their download, is:");
+  context.print(`${rootFingerprint(ca)}\n`);
+  if (loaded.config.gossip?.peers.length)
+    note(context, "next: copy the CA's files to the other nodes, and do not run this there");
+}
+
+export async function createTrialCa(config: Config, id: string, log: Log): Promise<void> {
+  const reason = implausibleClockError(Date.now());
+  if (reason !== undefined) {
+    const fix = 'set the clock, then start again';
+    throw new CaError({ problem: `cannot create CA "${id}": ${reason}`, fix });
+  }
+  const ca = newCaConfig(config, id);
+  await create({ ...config, gossip: undefined }, ca);
+  log.warn('ca', 'created a new CA', { id, root_sha256: rootFingerprint(ca), file: ca.certFile });
+}
+
+async function create(config: Config, ca: AuthorityConfig): Promise<void> {
+  // This completes a creation that was interrupted at its last step.
+  if (loadIfPresent(caPaths(ca), Date.now()) !== undefined) return;
+  await refuseExisting(config, ca);
+  createCa(ca, { nowMs: Date.now(), random: randomBytes });
+}
+
+async function refuseExisting(config: Config, ca: AuthorityConfig): Promise<void> {
+  const { database, gossip } = config;
+  const stored = await peekCaDatabase(database);
+  refuseSecondCa(config, ca, stored.metadata);
+  let known = knownCa(config, ca.id, stored);
+  if (known === undefined && stored.metadata.size > 0 && (await hasIssued(config, ca.id)))
+    known = { database: databaseName(database), keyIds: new Set() };
+  requireUnused(known, ca.id, caPaths(ca));
+  // No node runs without its CAs, and this one does not know yet which those are.
+  const peer = !isEstablishedIn(stored.metadata) && (await findRunningNode(gossip?.peers ?? []));
+  if (peer) throw existsElsewhere(ca, `its cluster is running at ${peer}`);
+}
+
+async function hasIssued({ database }: Config, ca: string): Promise<boolean> {
+  const page = await peek(database, (reader) =>
+    findCertificates(reader, { ca, limit: 1 }, Date.now()),
+  );
+  return page !== undefined && page.items.length > 0;
+}
+
+function rootFingerprint(ca: AuthorityConfig): string {
+  return fingerprint(readCertificates(caPaths(ca).rootCert));
+}
