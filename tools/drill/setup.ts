@@ -89,7 +89,7 @@ async function createIntermediate(site: Site, node: Node, setup: Setup): Promise
   if (setup.keys === 'adopted token' || site.hasSignOnlyToken) {
     site.generateInToken('issuing');
     await node.run(`ca token ${setup.root === 'own' ? '--new-ca' : '--adopt'}`);
-  }
+  } else if (setup.root === 'own') await node.run('ca create');
   if (setup.root === 'own') return undefined;
   const root = createCompanyRoot(site, setup.root !== 'pathlen:1');
   await node.run(signRequest(site, (await node.run('ca csr')).stdout));

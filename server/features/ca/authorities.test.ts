@@ -5,23 +5,17 @@ import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Store } from '../../../io/store/store.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { createCas } from '../../cli/testing/node-directory.ts';
 import type { Config } from '../../config/config.ts';
 import { openStore } from '../../node/store.ts';
 import { readConfig } from '../../testing/config.ts';
-import { hasIssued } from '../certificates/queries/issued.ts';
-import {
-  openAuthorities,
-  rebuildAuthorities,
-  refuseByClock,
-  rememberAuthorities,
-} from './authorities.ts';
+import { openAuthorities, rebuildAuthorities, rememberAuthorities } from './authorities.ts';
 import { CaError } from './authority/config.ts';
 import { firstSecret } from './authority/files/cluster-secret-file.ts';
 import { rootListFile } from './authority/testing/ceremony.ts';
@@ -47,8 +41,9 @@ async function withFixture(url: string | undefined, run: (fixture: Fixture) => P
   const log = textLog((line) => lines.push(line));
   const store = await openStore(SCHEMA, config.database, { mustExist: false });
   const open: Fixture['open'] = async (ids = ['default']) => {
-    return (await openAuthorities(configOf(directory, database, ids), store, log, hasIssued))
-      .authorities;
+    const withIds = configOf(directory, database, ids);
+    createCas(withIds);
+    return (await openAuthorities(withIds, store, log)).authorities;
   };
   try {
     await run({ directory, config, store, lines, log, open });
@@ -67,11 +62,6 @@ function configOf(directory: string, database: string, ids: readonly string[]): 
   return read.config;
 }
 
-function certificate(id: string, ca: string): StoredRecord {
-  const made = { stamp: '1', value: { ca, notAfterMs: 1, identifiers: [] } };
-  return { kind: 'certificate', id, fields: { made }, dot: { origin: 'n.1', seq: 1 } };
-}
-
 async function refuses(opening: Promise<unknown>, pattern: RegExp): Promise<void> {
   const error = await opening.then(
     () => undefined,
@@ -87,20 +77,16 @@ function tests(
   test: Define,
   fixture: (run: (fixture: Fixture) => Promise<void>) => Promise<void>,
 ): void {
-  test('a CA is created and logged once, and not recreated after its files are gone', () =>
-    fixture(async ({ directory, store, lines, open }) => {
+  test('a CA is remembered once, and neither recreated nor replaced after its files are deleted', () =>
+    fixture(async ({ directory, config, store, log, open }) => {
       await rememberAuthorities(store, await open());
-      assert.match(
-        lines[0]!,
-        /^WARN ca: created a new root CA and intermediate CA id="default" root_sha256="(?:[0-9A-F]{2}:){31}[0-9A-F]{2}" file="[^"]+cert\.pem"\n$/,
-      );
       const metadata = await store.meta();
       await rememberAuthorities(store, await open());
-      assert.is(lines.filter((line) => line.includes('ca: created')).length, 1);
       assert.equal(await store.meta(), metadata);
       rmSync(join(directory, 'default'), { recursive: true });
-      await refuses(open(), /the files of CA "default" .* are missing/);
+      await refuses(openAuthorities(config, store, log), /CA "default" does not exist here/);
       assert.not.ok(readdirSync(directory).includes('default'));
+      await refuses(open(), /is not the CA that the database .* knows as "default"/);
     }));
 
   test('a running node keeps its CA, and applies a revocation, if the files are deleted or replaced', () =>
@@ -147,33 +133,7 @@ function tests(
         /^WARN ca: two CAs have the same name, .* id="old" other="default" fix="akamu ca renew --new-key --ca old"/,
       );
     }));
-
-  test('a CA with existing certificates is not recreated, but a different CA is created', () =>
-    fixture(async ({ store, open }) => {
-      const others = Array.from({ length: 600 }, (_, i) => certificate(`a${i}`, 'other'));
-      const records = [...others, certificate('z', 'default')];
-      await store.commit({ records, forget: [], meta: new Map() });
-      await refuses(open(), /the files of CA "default" .* are missing/);
-      assert.ok((await open(['third'])).has('third'));
-      await refuses(open(['third', 'other']), /the files of CA "other" .* are missing/);
-    }));
 }
-
-const anywhere = suite('authorities: the clock');
-anywhere(
-  'if the clock predates this program, no CA is created, but an existing one opens',
-  async () => {
-    await withFixture(undefined, async ({ config, open }) => {
-      const [ca] = config.ca;
-      const refusal =
-        /cannot create CA "default": the system clock .* 1970-01-01, but Akamu was built on 20/;
-      assert.throws(() => refuseByClock(ca!, 0), refusal);
-      refuseByClock(ca!, Date.now());
-      await open();
-      refuseByClock(ca!, 0);
-    });
-  },
-);
 
 const onSqlite = suite('sqlite: authorities');
 tests(onSqlite, (run) => withFixture(undefined, run));
@@ -191,4 +151,4 @@ const onServers = [POSTGRES, MARIADB].map((server) =>
   }),
 );
 
-for (const each of [anywhere, onSqlite, ...onServers]) each.run();
+for (const each of [onSqlite, ...onServers]) each.run();

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { FileNode } from '../cluster/testing/file-node.ts';
 import { Host } from '../journal/testing/host.ts';
 
-const NO_CA = /does not create CA/;
+const NO_CA = /cert\.pem is missing/;
 
 test.after.each(FileNode.stopAll);
 

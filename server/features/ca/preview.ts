@@ -14,7 +14,7 @@ import type { Config } from '../../config/config.ts';
 import type { OpenedCa } from './authority/ca.ts';
 import { constraintsIn } from './authority/chain/limits.ts';
 import { nameConstraints, withoutPlaceholders } from './authority/chain/name-constraints.ts';
-import { caPaths } from './authority/config.ts';
+import { type AuthorityConfig, caPaths } from './authority/config.ts';
 import type { CaFiles } from './authority/files/ca-files.ts';
 import { requireSame, requireUnused } from './authority/files/database-match.ts';
 import { matchFiles, requireNeither } from './authority/files/open.ts';
@@ -27,7 +27,7 @@ import type { CaConfig } from './settings/cas.ts';
 
 /** Undefined if the CA has no files. Throws CaError. */
 export function previewFiles(
-  ca: CaConfig,
+  ca: AuthorityConfig,
   key: Signer | 'locked' | undefined,
   nowMs: number,
 ): CaFiles | undefined {

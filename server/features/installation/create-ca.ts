@@ -6,10 +6,10 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isEstablishedIn } from '../../../core/crdt/metadata.ts';
 import type { Log } from '../../../io/log.ts';
-import { readCertificates } from '../../../io/pki/credentials.ts';
+import { toPem } from '../../../io/pki/pem.ts';
 import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
 import { requireThisHost } from '../../cli/remote.ts';
-import { note, requireConfig } from '../../cli/server-command.ts';
+import { note, requireConfig, warn } from '../../cli/server-command.ts';
 import type { Config } from '../../config/config.ts';
 import { implausibleClockError } from '../../host/build-date.ts';
 import { databaseName } from '../../node/store.ts';
@@ -22,10 +22,16 @@ import { approveWithAccess } from '../ca/cli/keys.ts';
 import { selectCa } from '../ca/cli/session.ts';
 import { existsElsewhere, knownCa, refuseNewRoot, refuseSecondCa } from '../ca/existing.ts';
 import { newCaConfig } from '../ca/plain-config.ts';
+import { previewFiles } from '../ca/preview.ts';
 import { peek, peekCaDatabase } from '../ca/stored.ts';
 import { findCertificates } from '../certificates/queries/certificates.ts';
 import { findRunningNode } from '../cluster/fetch-settings.ts';
 import { lacksServicePassword } from './service-access.ts';
+
+const NO_ROOT_CRL = {
+  problem: 'another tool created this root, so it gets no CRL',
+  fix: 'add its latest with akamu ca import FILE, or sign its first with akamu ca root-list',
+};
 
 export async function createCaCommand(values: OptionValues, context: Context): Promise<void> {
   requireThisHost(values, context.env);
@@ -55,8 +61,10 @@ export async function createCaCommand(values: OptionValues, context: Context): P
     await create(loaded.config, { ...ca, requireEncryptedKey });
   }
   note(context, `created CA "${ca.id}" in ${resolve(paths.cert)}, ${root}`);
+  const { sha256, hasCrl } = readRoot(ca);
+  if (!hasCrl) warn(context, NO_ROOT_CRL);
   note(context, "the root's SHA-256 fingerprint, with which users verify their download, is:");
-  context.print(`${rootFingerprint(ca)}\n`);
+  context.print(`${sha256}\n`);
   if (loaded.config.gossip?.peers.length)
     note(context, "next: copy the CA's files to the other nodes, and do not run this there");
 }
@@ -69,7 +77,7 @@ export async function createTrialCa(config: Config, id: string, log: Log): Promi
   }
   const ca = newCaConfig(config, id);
   await create({ ...config, gossip: undefined }, ca);
-  log.warn('ca', 'created a new CA', { id, root_sha256: rootFingerprint(ca), file: ca.certFile });
+  log.warn('ca', 'created a new CA', { id, root_sha256: readRoot(ca).sha256, file: ca.certFile });
 }
 
 async function create(config: Config, ca: AuthorityConfig): Promise<void> {
@@ -99,6 +107,8 @@ async function hasIssued({ database }: Config, ca: string): Promise<boolean> {
   return page !== undefined && page.items.length > 0;
 }
 
-function rootFingerprint(ca: AuthorityConfig): string {
-  return fingerprint(readCertificates(caPaths(ca).rootCert));
+/** The new CA's root, and whether it has a CRL. This needs no key, which may be out of reach. */
+function readRoot(ca: AuthorityConfig): { readonly sha256: string; readonly hasCrl: boolean } {
+  const { parents, crls = [] } = previewFiles(ca, 'locked', Date.now())!;
+  return { sha256: fingerprint(toPem('CERTIFICATE', parents.at(-1)!.der)), hasCrl: crls.length > 0 };
 }

@@ -63,6 +63,7 @@ async function start({ nodes, directory }: FixtureCluster, fixture: Fixture): Pr
     node.configure(config);
   }
   const [first, second, third] = nodes;
+  await first.command('ca create');
   await first.start(`${first.adminUrl}/healthz`);
   for (const { name } of [second, third]) {
     for (const file of SHARED_CA_FILES) {

@@ -12,27 +12,27 @@ import { createCa } from './create.ts';
 function folderWith(root: TestCa) {
   const folder = tempDir();
   const [keyFile, certFile] = [join(folder, 'key.pem'), join(folder, 'cert.pem')];
-  const paths = caPaths({ ...CONFIG, keyFile, certFile });
+  const config = { ...CONFIG, keyFile, certFile };
+  const paths = caPaths(config);
   writeFileSync(paths.rootKey, root.key.toPem());
   writeFileSync(paths.rootCert, pemOf(root));
-  return { paths, files: () => readdirSync(folder).sort() };
+  return { config, files: () => readdirSync(folder).sort() };
 }
 
 test('no intermediate is created under an expired root', () => {
-  const { paths, files } = folderWith(certify('Root', { notAfterMs: NOW.nowMs }));
-  assert.throws(() => createCa(CONFIG, paths, NOW), /root.pem: the certificate expired/);
+  const { config, files } = folderWith(certify('Root', { notAfterMs: NOW.nowMs }));
+  assert.throws(() => createCa(config, NOW), /root.pem: the certificate expired/);
   assert.equal(files(), ['root-key.pem', 'root.pem']);
 });
 
 test("a key in a token gets only a certificate, which a later process's does not replace", () => {
-  const { paths, files } = folderWith(certify('Root', { pathLength: 1 }));
-  const create = () => createCa(CONFIG, { ...paths, key: 'pkcs11:object=ca' }, NOW, newKey());
-  const { created, crls } = create()!;
-  assert.match(created!, 'no CRL');
-  assert.equal(crls, []);
-  const content = readFileSync(paths.cert, 'utf8');
-  assert.is(create(), undefined);
-  assert.is(readFileSync(paths.cert, 'utf8'), content);
+  const { config, files } = folderWith(certify('Root', { pathLength: 1 }));
+  const create = () => createCa({ ...config, keyFile: 'pkcs11:object=ca' }, NOW, newKey());
+  create();
+  const content = readFileSync(config.certFile, 'utf8');
+  assert.not.match(content, 'CRL', "another tool's root must not get an empty CRL");
+  assert.throws(create, /another process has just created/);
+  assert.is(readFileSync(config.certFile, 'utf8'), content);
   assert.equal(files(), ['cert.pem', 'root-key.pem', 'root.pem']);
 });
 

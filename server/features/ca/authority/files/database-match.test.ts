@@ -12,10 +12,11 @@ import { type CaKey, generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../../io/pki/x509/name.ts';
 import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import type { CertificateAuthority } from '../ca.ts';
-import { type AuthorityConfig, CaError } from '../config.ts';
+import { type AuthorityConfig, CaError, caPaths } from '../config.ts';
 import { planIntermediate, planRoot } from '../profile.ts';
 import { openCa } from '../testing/open-ca.ts';
-import type { KnownCa } from './database-match.ts';
+import { requireSame, requireUnused } from './database-match.ts';
+import { loadIfPresent } from './open.ts';
 
 type Issuer = AnyIssuer<CaKey>;
 
@@ -61,12 +62,19 @@ function issuingUnder(root: Issuer, key: CaKey = newKey()): Issuer {
   return makeIssuer(key, signCertificate(planIntermediate(partsOf(key, 'CA'), root), root.key));
 }
 
-function open(config: AuthorityConfig, used?: CertificateAuthority): CertificateAuthority {
-  const knownCa: KnownCa | undefined = used && { database: 'my.db', keyIds: used.keyIds };
-  return openCa(config, { nowMs: NOW_MS, random, lockWaitMs: 60, ...(knownCa && { knownCa }) });
+type Used = Pick<CertificateAuthority, 'keyIds'>;
+
+/** Opens the CA or else creates it, for a database that was used with `used`. */
+function open(config: AuthorityConfig, used?: Used): CertificateAuthority {
+  const known = used && { database: 'my.db', keyIds: used.keyIds };
+  const paths = caPaths(config);
+  const files = loadIfPresent(paths, NOW_MS);
+  if (files === undefined) requireUnused(known, config.id, paths);
+  else requireSame(known, config.id, paths, files);
+  return openCa(config, { nowMs: NOW_MS, random });
 }
 
-function refuses(config: AuthorityConfig, used: CertificateAuthority, pattern: RegExp): void {
+function refuses(config: AuthorityConfig, used: Used, pattern: RegExp): void {
   const directory = join(config.keyFile, '..');
   const before = readdirSync(directory);
   assert.throws(
@@ -80,7 +88,7 @@ test('a CA whose files are gone is not recreated, and the error names them', () 
   const config = configure();
   const gone = `${config.keyFile} and ${config.certFile}\\) are missing, but the database my.db already knows`;
   refuses(config, open(configure()), new RegExp(gone));
-  refuses(config, open(configure()), /restore the CA files, or copy them from another node/);
+  refuses(config, open(configure()), /copy them from another node, or restore a backup/);
 });
 
 test("an issuing CA is not created under another CA's root", () => {
@@ -94,23 +102,20 @@ test("another CA's files are rejected, even if it has the same names", () => {
 });
 
 test('a CA known only from its certificates opens from its files, but is not recreated', () => {
-  const knownCa = { database: 'my.db', keyIds: new Set<string>() };
-  const caContext = { nowMs: NOW_MS, random, knownCa };
+  const used = { keyIds: new Set<string>() };
   const config = configure();
-  assert.throws(() => openCa(config, caContext), /are missing/);
-  open(config);
-  assert.is(openCa(config, caContext).created, undefined);
+  refuses(config, used, /are missing/);
+  assert.is(open(config).chainPem, open(config, used).chainPem);
 });
 
 test('a new issuing CA is created under the existing root', () => {
   const config = configure();
   const before = open(config);
-  assert.is(before.created, 'a new root CA and intermediate CA');
   rmSync(config.keyFile);
   rmSync(config.certFile);
   const after = open(config, before);
-  assert.is(after.created, 'a new intermediate CA under the existing root CA');
-  assert.is(open(config, after).created, undefined);
+  assert.is(after.rootPem, before.rootPem);
+  assert.is.not(after.chainPem, before.chainPem);
 });
 
 test('an intermediate is renewed or replaced under its root, whether the root is here or not', () => {
@@ -121,7 +126,7 @@ test('an intermediate is renewed or replaced under its root, whether the root is
   for (const before of used) {
     for (const next of [again, renewed]) {
       for (const cert of [[next], [next, root]]) {
-        assert.is(open(configure({ key: next.key, cert }), before).created, undefined);
+        assert.match(open(configure({ key: next.key, cert }), before).chainPem, pemOf(next));
       }
     }
   }
@@ -133,9 +138,9 @@ test('a root can be replaced while the issuing key stays the same', () => {
   const before = open(configure({ key: issuing.key, cert: [issuing, old] }));
   const renewed = issuingUnder(next, issuing.key);
   const after = open(configure({ key: issuing.key, cert: [renewed, next] }), before);
-  assert.is(after.created, undefined);
+  assert.is(after.rootPem, pemOf(next));
   const later = issuingUnder(next);
-  assert.is(open(configure({ key: later.key, cert: [later, next] }), after).created, undefined);
+  assert.is(open(configure({ key: later.key, cert: [later, next] }), after).chainPem, pemOf(later));
 });
 
 test.run();

@@ -1,4 +1,4 @@
-// Tests of the first start that need whole processes or slow keys.
+// Tests of a new CA that need whole processes or slow keys.
 
 import { execFile } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
@@ -35,7 +35,7 @@ function configure(
   };
 }
 
-test('processes that start concurrently all open the same CA', async () => {
+test('of processes that create a CA concurrently, one succeeds, and none gets another CA', async () => {
   const config = configure({ keyType: 'rsa:2048' });
   const module = new URL('../testing/open-ca.js', import.meta.url).href;
   const script = `
@@ -47,9 +47,9 @@ test('processes that start concurrently all open the same CA', async () => {
     promisify(execFile)(process.execPath, ['--input-type=module', '-e', script]).then(
       ({ stdout }) => stdout,
     );
-  const chains = await Promise.all([start(), start(), start()]);
-  assert.is(new Set(chains).size, 1);
-  assert.is(chains[0], openCa(config, caContext).chainPem);
+  const refused = ({ stderr }: { stderr: string }) => assert.match(stderr, 'another process');
+  const chains = await Promise.all([start(), start(), start()].map((run) => run.catch(refused)));
+  assert.equal([...new Set(chains.filter(Boolean))], [openCa(config, caContext).chainPem]);
 });
 
 for (const keyType of ['ml-dsa-44', 'ml-dsa-65', 'ml-dsa-87'] as const) {
@@ -77,12 +77,15 @@ for (const keyType of ['ml-dsa-44', 'ml-dsa-65', 'ml-dsa-87'] as const) {
   });
 }
 
-test("RFC 5280 appendix A.1: no name is longer than 64 characters, including the root's", () => {
-  const { rootPem } = openCa(
-    configure({ keyType: 'ec:P-256', commonName: 'x'.repeat(64) }),
-    caContext,
-  );
-  assert.is(new X509Certificate(rootPem!).subject, `CN=${'x'.repeat(59)} Root`);
-});
+for (const character of ['x', '🔒']) {
+  test(`RFC 5280 appendix A.1: the root's name is cut to 64 whole characters of ${character}`, () => {
+    const [keyFile, certFile] = ['key.pem', 'ca.pem'].map((name) =>
+      join(directory, character, name),
+    );
+    const config = { keyFile: keyFile!, certFile: certFile!, commonName: character.repeat(64) };
+    const { rootPem } = openCa(configure({ keyType: 'ec:P-256', ...config }), caContext);
+    assert.is(new X509Certificate(rootPem!).subject, `CN=${character.repeat(59)} Root`);
+  });
+}
 
 test.run();
