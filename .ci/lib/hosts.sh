@@ -1,6 +1,6 @@
 # Empty hosts on a private network. Sourced by a stage, inside its own namespaces.
 #
-# Each host has its own network, mounts and hostname, with overlays on /etc, /usr/local and /var/lib,
+# Each host has its own network, mounts and hostname, with overlays on /etc, /opt, /usr/local and /var/lib,
 # so nothing changes on this machine. The hosts have no systemd: `systemctl` is a stand-in that starts
 # the unit's command as the unit's user.
 
@@ -13,7 +13,7 @@ scratch=/mnt
 declare -A holder=() address=()
 wait_limit_secs=60
 poll_secs=0.2
-overlaid=(/etc /usr/local /var/lib)
+overlaid=(/etc /opt /usr/local /var/lib)
 
 create_network() {
   # The checkout or Node.js may be below the directory that becomes the scratch space.
@@ -64,13 +64,14 @@ overlay() {
 }
 
 install_akamu() {
-  local host=$1 package=${2-/usr/local/lib/node_modules/akamu} runtime=${3-$node}
+  local host=$1 package=${2-/opt/akamu} runtime=${3-$node}
   on "$host" install -d "$package" /run/systemd/system
   # `akamu service install` looks there before it searches PATH.
   on "$host" mount --bind "$scratch/bin/systemctl" /usr/bin/systemctl
   on "$host" mount --bind -o ro "$scratch/checkout" "$package"
   on "$host" install /dev/stdin bin/akamu <<<"#!/bin/sh
 exec $runtime $package/dist/server/main.js \"\$@\""
+  # Keeps `npm uninstall --global` inside the overlays.
   on "$host" tee .npmrc >/dev/null <<<prefix=/usr/local
 }
 

@@ -1,8 +1,10 @@
 // Writes the files that a package needs besides the compiled code: the version that was built, and
-// the rules for what `npm pack` takes from dist/.
+// the rules for what `npm pack` takes from dist/. Also makes the command executable.
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+
+const COMMAND = 'dist/server/main.js';
 
 /** `git archive` replaces this with the commit. npm installs hosted git URLs from such archives. */
 const ARCHIVED = '$Format:%H$';
@@ -25,6 +27,8 @@ testing/
 export function writePackageFiles() {
   writeIfChanged('dist/server/version.txt', currentVersion());
   writeIfChanged('dist/.npmignore', PACKING_RULES);
+  // npm does this only when it installs a package, and a tarball may be unpacked without npm.
+  if (!(statSync(COMMAND).mode & 0o100)) chmodSync(COMMAND, 0o755);
 }
 
 /** With the commit, if it is known. */
