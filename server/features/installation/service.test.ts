@@ -261,7 +261,7 @@ test('an installation from the earlier copy says that it is not an upgrade', asy
   put(packageAt('checkout'));
   assert.not.match(await install({ package: `${root}/home/me/checkout` }), 'note:');
   const output = await install({ package: `${root}/usr/local/lib/akamu` });
-  assert.match(output, 'the copy in /usr/local/lib/akamu, which npm does not update');
+  assert.match(output, 'the copy in /usr/local/lib/akamu; to upgrade');
 });
 
 test('a copy that the unit no longer uses is reported, and kept', async () => {
@@ -271,6 +271,17 @@ test('a copy that the unit no longer uses is reported, and kept', async () => {
   assert.not.match(await install({ node: `${copy}/bin/node` }), 'note:');
   assert.match(await install({ package: `${copy}-next` }), 'no longer uses /usr/local/lib/akamu;');
   assert.ok(existsSync(`${copy}/dist/server/main.js`));
+});
+
+test("the guide's link stays, unless the nightly backup would not find the service's Node.js", async () => {
+  const [directory, command] = [`${root}/opt/akamu`, `${root}/usr/local/bin/akamu`];
+  put({ ...packageAt(directory), [`${root}/opt/node`]: 'node', [command]: '' });
+  rmSync(command);
+  symlinkSync(`${directory}/dist/server/main.js`, command);
+  assert.not.match(await install({ package: directory }), 'bin/akamu');
+  await install({ package: directory, node: `${root}/opt/node` });
+  assert.match(readFileSync(command, 'utf8'), `exec ${root}/opt/node ${directory}/dist/`);
+  assert.is(readFileSync(`${directory}/dist/server/main.js`, 'utf8'), 'main');
 });
 
 test('a path with special characters stays one word in the unit', async () => {

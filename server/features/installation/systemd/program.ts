@@ -14,6 +14,7 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isSameInode } from '../../../../io/files/links.ts';
 import { makeDurable } from '../../../../io/files/sync.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { runAsService } from './installed-service.ts';
@@ -74,15 +75,20 @@ export function installProgram(system: System): Program {
 export function earlierCopyNote(system: System, program: Program): string | undefined {
   const { program: target } = servicePaths(system);
   if (system.package === target) {
-    return (
-      `this command ran from the copy in ${target}, which npm does not update; ` +
-      `to upgrade, run: node NEW_PACKAGE/${MAIN} service install`
-    );
+    return `this command ran from the copy in ${target}; to upgrade, run: node NEW_PACKAGE/${MAIN} service install`;
   }
   const isUsed = isWithin(target, program.node) || isWithin(target, program.package);
   if (isUsed || !existsSync(target)) return undefined;
   // A running node, a drop-in or a script may still need it.
   return `the unit no longer uses ${target}; you can delete it once the node has restarted`;
+}
+
+/** Whether the command is the link of deploy/install.sh, and a job's PATH would give it no Node.js or another. */
+export function linkMissesNode(system: System, program: Program): boolean {
+  if (program.package !== join(system.root, 'opt/akamu')) return false;
+  const isLink = isSameInode(servicePaths(system).command, join(program.package, MAIN));
+  const onPath = ['usr/local/bin', 'usr/bin'].map((each) => join(system.root, each, 'node'));
+  return isLink && !isSameInode(onPath.find((each) => existsSync(each)) ?? '', program.node);
 }
 
 /** Copies the package with its runtime dependencies, wherever the package manager has put them. */

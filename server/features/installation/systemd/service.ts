@@ -34,7 +34,7 @@ import { passwordGrants } from '../service-access.ts';
 import { volumeFailure } from '../volume-check.ts';
 import { InstalledService, runAsService } from './installed-service.ts';
 import { mountUnitsFor, writablePathFor } from './journal-volume.ts';
-import { earlierCopyNote, installProgram, MAIN, type Program } from './program.ts';
+import { earlierCopyNote, installProgram, linkMissesNode, MAIN, type Program } from './program.ts';
 import {
   copyFiles,
   type Move,
@@ -325,7 +325,9 @@ function requireUser(system: System): void {
 function installCommand(system: System, program: Program): boolean {
   const { command } = servicePaths(system);
   const present = lstatSync(command, { throwIfNoEntry: false });
-  const isOurs = present?.isFile() === true && readIfPresent(command)!.includes(MARKER);
+  const isOurs = present?.isFile()
+    ? readIfPresent(command)!.includes(MARKER)
+    : linkMissesNode(system, program);
   if (!isOurs && (present || existsSync(join(system.root, 'usr/bin/akamu')))) return false;
   const words = [program.node, join(program.package, MAIN)].map(shellWord).join(' ');
   installFile(command, `#!/bin/sh\n${MARKER}\nexec ${words} "$@"\n`, 0o755);
