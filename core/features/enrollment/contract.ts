@@ -16,7 +16,7 @@ export interface TokenRule {
   readonly audience: string;
   /** Each claim must have one of its values. */
   readonly claims: ReadonlyMap<string, readonly string[]>;
-  /** If set, `claims` would admit strangers without this claim, so the rule admits nobody. */
+  /** If set, `claims` would admit strangers without this claim, so the rule refuses every token. */
   readonly missingClaim?: string | undefined;
   readonly names: readonly NameTemplate[];
 }

@@ -113,8 +113,8 @@ test('a required claim matches exactly, or as a member of a list', () => {
   refuses(rig, 403, /claim "email" must be verified/, sent({ email_verified: false }), CI);
 });
 
-test('a rule that identifies no tenant admits nobody, and says so', () => {
-  const reason = /admits nobody, because its issuer signs tokens for anyone.* claim "org_id"/;
+test('a rule that identifies no tenant refuses every token, and says so', () => {
+  const reason = /refuses every token, because its issuer signs tokens for anyone.* claim "org_id"/;
   for (const type of ['token', 'login'] as const) {
     const rig = rigWith();
     const sent = { ...token(rig), type } as Credential;

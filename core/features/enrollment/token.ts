@@ -54,7 +54,7 @@ export function acceptToken(
     const fix = `its operator must require the claim "${rule.missingClaim}"`;
     throw problem(
       'unauthorized',
-      `[tokens.${profile}] admits nobody, because ${NO_TENANT}; ${fix}`,
+      `[tokens.${profile}] refuses every token, because ${NO_TENANT}; ${fix}`,
     );
   }
   for (const [claim, required] of rule.claims) {

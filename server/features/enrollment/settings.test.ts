@@ -101,7 +101,7 @@ test('a public issuer needs a numeric ID that no one else can have', () => {
   assert.is(errors(section('https://gitlab.com.example.test', '', weak[0])), '');
 });
 
-test('another public issuer admits nobody, unless a claim identifies the tenant', () => {
+test('another public issuer refuses every token, unless a claim identifies the tenant', () => {
   const terraform = (...claims: string[]) => claims.map((claim) => `terraform_${claim}`);
   for (const { issuers, strong, weak } of [
     {
@@ -185,16 +185,11 @@ test("an organization's own issuer needs no claim for the tenant", () => {
   }
 });
 
-test('a claim identifies no tenant if one of its values leaves the tenant open', () => {
-  const at = (claims: string) => missingClaim(section('https://agent.buildkite.com', '', claims));
-  for (const value of ['*', 'organization:*', 'organization:acme*', '*/deploy', 'acme*']) {
-    assert.is(at(`sub = "${value}"`), 'organization_id', value);
-    assert.is(at(`organization_slug = ["acme", "${value}"]`), 'organization_id', value);
-    assert.is(at(`sub = "${value}", organization_id = ["1", "2"]`), undefined, value);
-  }
-  for (const value of ['organization:acme:*', 'repo:acme/*', 'acme/*'])
-    assert.is(at(`sub = "${value}"`), undefined, value);
-  assert.is(missingClaim(section(`${ENTRA}/${PERSONAL}/v2.0`, '', `tid = "${PERSONAL}"`)), 'sub');
+test("Microsoft's tenant of all personal accounts identifies no organization", () => {
+  const at = (claims: string) => missingClaim(section(`${ENTRA}/${PERSONAL}/v2.0`, '', claims));
+  assert.is(at(`tid = "${PERSONAL}"`), 'sub');
+  assert.is(at(`tid = ["ours", "${PERSONAL.toUpperCase()}"]`), 'sub');
+  assert.is(at(`tid = "${PERSONAL}", oid = "1"`), undefined);
 });
 
 test('a "*" in the value of a claim gets a warning', () => {

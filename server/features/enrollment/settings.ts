@@ -131,8 +131,8 @@ const PUBLIC_ISSUERS: ReadonlyMap<string, readonly string[]> = new Map([
 const TERRAFORM = /^terraform_(organization_name|full_workspace|(project|workspace|stack)_id)$/;
 /**
  * More public issuers, with the claim to advise and the others that also identify a tenant, as
- * `sub` does. A key with a slash matches only that path. Without such a claim, a section admits
- * nobody, but it loads, because a backup may have it.
+ * `sub` does. A key with a slash matches only that path. Without such a claim, a section refuses
+ * every token, but it loads, because a backup may have it.
  */
 const TENANT_CLAIMS: ReadonlyMap<string, readonly [advised: string, others: RegExp]> = new Map([
   ['accounts.google.com', ['sub', /^(hd|email|google\.compute_engine\.project_(id|number))$/]],
@@ -149,13 +149,12 @@ const TENANT_CLAIMS: ReadonlyMap<string, readonly [advised: string, others: RegE
   ['oidc.codefresh.io', ['account_id', /^(account_name|pipeline_id)$/]],
   ['scalr.io', ['sub', /^scalr_(account_name|(account|environment|workspace)_id)$/]],
 ]);
-/** Values that identify no tenant: "acme*", "repo:*", and Microsoft's for all personal accounts. */
-const OPEN = /^[^:/*]*(:[^:/*]*)?\*|^9188040d-6c67-4c5b-b112-36a304b66dad$/i;
+/** Microsoft's tenant of all personal accounts. */
+const PERSONAL_TENANT = '9188040d-6c67-4c5b-b112-36a304b66dad';
 
 /** Microsoft's issuers for any tenant, and for personal accounts. */
 const ENTRA_HOST = /^(login|sts)\.(partner\.)?(microsoft(online)?|windows|chinacloudapi)\.\w+$/;
-const ANY_TENANT =
-  /\/(common|organizations|consumers|\{tenantid\}|9188040d-6c67-4c5b-b112-36a304b66dad)(\/|$)/i;
+const ANY_TENANT = ['common', 'organizations', 'consumers', '{tenantid}', PERSONAL_TENANT];
 
 export interface TokenConfig extends Values<typeof TOKENS> {}
 export type LoginConfig = TokenConfig & { readonly clientSecret: string };
@@ -167,7 +166,7 @@ declare module '../../config/config.ts' {
 export const settings: Settings = {
   groups: [{ order: 85, keys: SECTIONS }],
   errors: [claimErrors, keyErrors, nameErrors, loginErrors, identityErrors].map(forEachSection),
-  warnings: [listenerWarnings, tenantErrors, forEachSection(wildcardWarnings)],
+  warnings: [listenerWarnings, missingTenantClaims, forEachSection(wildcardWarnings)],
   reloadErrors: removedClaims,
 };
 
@@ -292,7 +291,8 @@ function hostOf(issuer: string): string {
 
 function isForAnyMicrosoftTenant(issuer: string): boolean {
   const host = hostOf(issuer);
-  return host === 'login.live.com' || (ENTRA_HOST.test(host) && ANY_TENANT.test(issuer));
+  const isShared = issuer.split('/').some((part) => ANY_TENANT.includes(part.toLowerCase()));
+  return host === 'login.live.com' || (ENTRA_HOST.test(host) && isShared);
 }
 
 /** The claim to add, if the issuer signs tokens for anyone and no claim identifies a tenant. */
@@ -305,16 +305,16 @@ function missingClaimOf({ issuer, claims }: TokenConfig): string | undefined {
   const [advised, others] = known;
   const identifies = ([claim, values]: [string, string | readonly string[]]) =>
     (claim === 'sub' || claim === advised || others.test(claim)) &&
-    ![values].flat().some((each) => OPEN.test(each));
+    ![values].flat().some((each) => each.toLowerCase() === PERSONAL_TENANT);
   return [...claims].some(identifies) ? undefined : advised;
 }
 
-/** The sections that admit nobody. They are warnings for a start, and errors for `config check`. */
-export function tenantErrors({ tokens }: Config): readonly Violation[] {
+/** The sections that refuse every token. A start warns of them, and `config check` fails. */
+export function missingTenantClaims({ tokens }: Config): readonly Violation[] {
   return [...tokens].flatMap(([name, section]) => {
     const claim = missingClaimOf(section);
     if (claim === undefined) return [];
-    const message = `[tokens.${name}] admits nobody, because ${NO_TENANT}`;
+    const message = `[tokens.${name}] refuses every token, because ${NO_TENANT}`;
     const fix = `also require the claim "${claim}", with its exact value`;
     return { paths: [['tokens', name, 'claims']], message, fix, reportedAs: 'warning' };
   });

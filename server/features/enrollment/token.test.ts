@@ -53,18 +53,19 @@ test("a public issuer's tokens are refused until a claim identifies the organiza
   const token = (organization_id: string) => issuer.token({ iss, organization_id });
   node.edit((text) => text.replace(issuer.url, iss));
   await node.restart();
-  const reason = /admits nobody, because its issuer signs tokens for anyone.*"organization_id"/;
+  const reason =
+    /refuses every token, because its issuer signs tokens for anyone.*"organization_id"/;
   refused(await enroll(token('stranger')), 403, reason);
   const said = async (...args: string[]) => {
     const { code, out, err } = await node.run(...args);
     return `${code} ${out}${err}`.replace(/\s+/g, ' ');
   };
   assert.match(await said('audit', 'list', '--type', 'denied'), 'signs tokens for anyone');
-  assert.match(await said('config', 'check'), /^1 .* admits nobody.*"organization_id"/);
-  assert.match(await said('config', 'check', '--start-only'), /^0 .* admits nobody/);
+  assert.match(await said('config', 'check'), /^1 .* refuses every token.*"organization_id"/);
+  assert.match(await said('config', 'check', '--start-only'), /^0 .* refuses every token/);
 
   node.edit((text) => text.replace('claims = {', 'claims = { organization_id = "ours",'));
-  assert.not.match(await akamu(node, 'config', 'check'), 'nobody');
+  assert.not.match(await akamu(node, 'config', 'check'), 'every token');
   await akamu(node, 'reload');
   refused(await enroll(token('stranger')), 403, /claim "organization_id" must have/);
   assert.is((await enroll(token('ours'))).status, 200);

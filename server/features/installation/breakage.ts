@@ -16,7 +16,8 @@ import { CheckReport } from './check-report.ts';
 import { checkKeyFiles } from './jwks-check.ts';
 import { unusedSections } from './unused-sections.ts';
 
-export async function breakageWarnings(
+/** `config check` fails for those with `blocksClients`, and warns of the others. */
+export async function findBreakage(
   config: Config,
   authorities: Authorities,
   nowMs: number,
@@ -43,7 +44,7 @@ export async function reloadWarnings(loaded: LoadedConfig): Promise<readonly Con
   const nowMs = Date.now();
   const authorities = await checkCas(config, report, nowMs);
   const found = authorities
-    ? await breakageWarnings(config, authorities, nowMs)
+    ? await findBreakage(config, authorities, nowMs)
     : report.errors.map(atRestart);
   // Only the server can read its systemd credentials.
   const keyFiles = new CheckReport({ hasCredentials: true });

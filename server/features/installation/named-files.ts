@@ -15,9 +15,9 @@ import { certificateFileWarnings, fromFiles } from '../../http/tls.ts';
 import { rootFiles } from '../acme/attestation.ts';
 import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
 import { clientAuthErrors } from '../certificates/checks/client-auth.ts';
-import { tenantErrors } from '../enrollment/settings.ts';
+import { missingTenantClaims } from '../enrollment/settings.ts';
 import { logChecks } from '../issuance-log/files.ts';
-import { breakageWarnings } from './breakage.ts';
+import { findBreakage } from './breakage.ts';
 import { checkCas } from './ca-check.ts';
 import type { CheckReport } from './check-report.ts';
 import { checkKeyFiles } from './jwks-check.ts';
@@ -52,10 +52,10 @@ export async function checkNamedFiles(
   }
   const authorities = await checkCas(loaded.config, report, nowMs);
   if (report.isStartOnly) return;
-  report.errors.push(...tenantErrors(loaded.config));
+  report.errors.push(...missingTenantClaims(loaded.config));
   if (authorities === undefined) return;
   report.errors.push(...(await clientAuthErrors(loaded.config, nowMs)));
-  for (const found of await breakageWarnings(loaded.config, authorities, nowMs))
+  for (const found of await findBreakage(loaded.config, authorities, nowMs))
     (found.blocksClients ? report.errors : report.warnings).push(found);
 }
 
