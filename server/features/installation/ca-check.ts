@@ -167,9 +167,11 @@ async function readDatabase(config: Config, report: CheckReport): Promise<CaData
     if (!(error instanceof StoreError)) throw error;
     const target = parseDatabaseUrl(database.url);
     const isSocket = target !== undefined && 'host' in target && target.host.startsWith('/');
+    const fix = adviceText(error) || 'check the URL and the database';
+    const dependsOnUser = isSocket || target?.kind === 'sqlite';
     report.add(DATABASE, {
       message: `cannot read the database, so the CA's chain was not checked: ${error.problem}`,
-      fix: `${adviceText(error) || 'check the URL and the database'}; then run this again as the server's user`,
+      fix: dependsOnUser ? `${fix}; then run this again as the server's user` : fix,
       // A node waits for a server that is down, and a socket may admit only the service's user.
       blocksClients: !(error instanceof ServerUnavailable) && !isSocket,
     });

@@ -1,7 +1,9 @@
 // What `akamu config check` reports about the files that a configuration names.
 
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -140,5 +142,23 @@ test('checking the files does not complete an interrupted start', async () => {
 const cwd = process.cwd();
 test.before(() => process.chdir(directory));
 test.after(() => process.chdir(cwd));
+
+test("only for a database file is the fix to run as the server's user", async () => {
+  const server = createServer((socket) => socket.once('data', () => socket.end('N')));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as AddressInfo;
+  const about = async (url: string) => {
+    const found = await messages(`[database]\nurl = "${url}"\n`);
+    return found.find((each) => each.includes('cannot read the database'))!;
+  };
+  try {
+    const withoutTls = await about(`postgres://127.0.0.1:${port}/d?sslmode=require`);
+    assert.match(withoutTls, /TLS|SSL/);
+    assert.not.match(withoutTls, "server's user");
+    assert.match(await about('sqlite://@garbage.pem'), "server's user");
+  } finally {
+    server.close();
+  }
+});
 
 test.run();
