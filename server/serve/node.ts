@@ -3,7 +3,6 @@
 
 import { hostname } from 'node:os';
 import type { Draft } from '../../core/crdt/record.ts';
-import type { DiskState } from '../../core/features/acme/contract/rules.ts';
 import { withDiskLimits } from '../../core/features/acme/orders/disk-reserve.ts';
 import type { Policy } from '../../core/features/acme/policy.ts';
 import { activeIssuer } from '../../core/features/ca/rollover.ts';
@@ -32,6 +31,7 @@ import {
   attestationPolicy,
   loadAttestation,
 } from '../features/acme/attestation.ts';
+import { DiskWatch } from '../features/acme/disk-watch.ts';
 import { createMailTransport } from '../features/acme/mail.ts';
 import { buildPolicy } from '../features/acme/policy.ts';
 import { unenforceableProfiles } from '../features/acme/settings/policy.ts';
@@ -72,7 +72,7 @@ import { LogUpkeep } from '../features/issuance-log/upkeep.ts';
 import { Journal } from '../features/journal/journal.ts';
 import { withHeld } from '../features/journal/policy.ts';
 import { rowCheckTask } from '../features/journal/row-check.ts';
-import { adminUrls } from '../features/own-tls/admin-tls.ts';
+import { ownHosts } from '../features/own-tls/admin-tls.ts';
 import { OutboundTls } from '../features/own-tls/outbound-tls.ts';
 import { isWithdrawn } from '../features/revocation/own-revocation.ts';
 import { RevocationCache } from '../features/revocation/revocation-cache.ts';
@@ -144,6 +144,7 @@ export class ServerNode {
   readonly backfill: NodeTask | undefined;
   /** Their failures are findings. The listeners and the jobs add themselves. */
   readonly components: Fallible[];
+  readonly disk: DiskWatch = new DiskWatch();
   /** Called after the node has applied a configuration. */
   onConfigure: (config: Config) => void = () => {};
   /** Set once the ACME listener has TLS. */
@@ -153,7 +154,6 @@ export class ServerNode {
   readonly #outbound: OutboundTls;
   readonly #attestation: Attestation | undefined;
   #policy: Policy;
-  #disk: DiskState | undefined;
   /** The held journal entries that the policy has. */
   #held: readonly Draft[];
   readonly #sharer: FileSharer;
@@ -317,8 +317,7 @@ export class ServerNode {
 
   /** Applies a configuration, or reapplies the current one after a CA or the log has changed. */
   configure(config: Config = this.live.current): void {
-    this.#policy = this.#buildPolicy(config);
-    this.engine.configure(this.#policy, config.gossip);
+    this.applyPolicy(config);
     this.validator.allowPrivateIps(allowedBy(config.server));
     this.validator.sendBy(createMailTransport(config, this.#outbound.to('smtp'), this.log));
     this.#outbound.reload();
@@ -326,11 +325,10 @@ export class ServerNode {
     this.onConfigure(config);
   }
 
-  /** Sets or lifts the limits that keep room on the database's disk. */
-  noteDisk(state: DiskState | undefined): void {
-    if (state === this.#disk) return;
-    this.#disk = state;
-    this.configure();
+  /** Gives the core its policy, with the limits that the database's disk needs now. */
+  applyPolicy(config: Config = this.live.current): void {
+    this.#policy = this.#buildPolicy(config);
+    this.engine.configure(this.#policy, config.gossip);
   }
 
   /** Rereads the configuration file. `by` names the operator who asked. */
@@ -406,6 +404,7 @@ export class ServerNode {
       secret: this.secret.current,
       refusedCrls: engine.refusedCrls,
       components: this.components,
+      disk: this.disk.measured,
       auditSinks: this.audit.sinks,
       live: this.live,
       authorities,
@@ -421,7 +420,7 @@ export class ServerNode {
     const roots = this.#attestation?.roots;
     const policy = {
       ...buildPolicy(config, this.authorities, Date.now(), this.issuanceLog.policy),
-      adminUrls: adminUrls(config),
+      ownHosts: ownHosts(config),
       tokens: tokenRules(config),
       ...(roots && { attestation: attestationPolicy(roots, config.attestation) }),
       ...(config.gossip && {
@@ -436,7 +435,7 @@ export class ServerNode {
       }),
     };
     warnOfProfiles(config, issuingFrom(this.authorities, Date.now()), this.log);
-    return withHeld(withDiskLimits(policy, this.#disk), this.#held, this.authorities);
+    return withHeld(withDiskLimits(policy, this.disk.reading?.state), this.#held, this.authorities);
   }
 
   #createEngine(): ServerEngine {

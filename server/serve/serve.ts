@@ -6,7 +6,6 @@ import { watchConnectionLimits } from '../../io/http/connection-limit.ts';
 import type { Log } from '../../io/log.ts';
 import { preloadNoble } from '../../io/pki/crypto/noble.ts';
 import type { LoadedConfig, RereadConfig } from '../config/load.ts';
-import { watchDisk } from '../features/acme/disk-watch.ts';
 import { greeting } from '../features/acme/welcome/greeting.ts';
 import { logTrial } from '../features/installation/find-node.ts';
 import { koffiCheck } from '../features/installation/native-modules.ts';
@@ -56,14 +55,14 @@ async function run(server: Server, signals: Signals): Promise<void> {
   const tasks = new BackgroundTasks(node);
   const limits = watchConnectionLimits(Object.values(listeners.servers), node.log);
   node.components.push(limits);
-  const disk = watchDisk(node.config.database.url, (state) => node.noteDisk(state));
+  void node.disk.run(node.config.database.url, () => node.applyPolicy());
   try {
     await serveUntilStopped(server, tasks, signals);
   } finally {
     // Also after a failed start: anything left open would keep the process alive.
     signals.onHangUp = () => {};
     limits.stop();
-    disk.stop();
+    node.disk.stop();
     tasks.stop();
     await server.close();
   }

@@ -11,6 +11,7 @@ import type { AkamuRelease } from './description.ts';
 const REQUIRED: readonly string[] = [
   'baseUrl',
   'formerBaseUrls',
+  'ownHosts',
   'orderExpiryMs',
   'authorizationExpiryMs',
   'externalAccountRequired',

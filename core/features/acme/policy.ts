@@ -3,6 +3,7 @@
 
 import type { Fingerprints, NodeLabel } from '../../gossip/contract.ts';
 import type { AttestationPolicy } from '../../lib/attestation.ts';
+import type { Identifier } from '../../lib/names/identifier.ts';
 import type { HeldPolicy } from '../../runtime/held-entries.ts';
 import type { CaPolicy, IssuerPolicy } from '../ca/policy.ts';
 import type { Profile } from '../ca/profile.ts';
@@ -25,8 +26,8 @@ export interface Policy extends HeldPolicy {
   readonly baseUrl: string;
   /** Former public URLs that clients may still use. */
   readonly formerBaseUrls: readonly string[];
-  /** URLs with each host at which operators may reach this node and its configured peers. */
-  readonly adminUrls?: readonly string[];
+  /** The hosts at which clients and operators may reach this node and its configured peers. */
+  readonly ownHosts?: readonly Identifier[];
   readonly cas: readonly [CaPolicy, ...CaPolicy[]];
   /** The standing of the CAs' keys. One that is not listed is trusted. */
   readonly issuers?: readonly IssuerPolicy[];

@@ -4,31 +4,34 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DiskState } from '../../../core/features/acme/contract/rules.ts';
-import { diskState } from '../../../core/features/acme/orders/disk-reserve.ts';
+import { type DiskReading, diskReading } from '../../../core/features/acme/orders/disk-reserve.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 
 const INTERVAL_MS = 500;
 
-/** Reports the disk's state again and again, until `stop`. */
-export function watchDisk(
-  databaseUrl: string,
-  report: (state: DiskState | undefined) => void,
-): { readonly stop: () => void } {
-  const database = parseDatabaseUrl(databaseUrl);
-  let isStopped = false;
-  const watch = async (directory: string): Promise<void> => {
-    while (!isStopped) {
+export class DiskWatch {
+  /** The latest measurement, which may have failed. */
+  measured: Promise<DiskReading> | undefined;
+  /** The latest one that has succeeded. */
+  reading: DiskReading | undefined;
+  #isStopped = false;
+
+  /** Runs until `stop`, and calls `onChange` when the disk needs other limits. */
+  async run(databaseUrl: string, onChange: () => void): Promise<void> {
+    const database = parseDatabaseUrl(databaseUrl);
+    while (database?.kind === 'sqlite' && !this.#isStopped) {
+      const last = this.reading;
+      this.measured = statfs(dirname(database.path)).then(({ bavail, blocks, bsize }) =>
+        diskReading(bavail * bsize, blocks * bsize, last),
+      );
       // The check for `disk-low` reports a disk that cannot be measured.
-      const disk = await statfs(directory).catch(() => undefined);
-      if (disk && !isStopped) report(diskState(disk.bavail * disk.bsize, disk.blocks * disk.bsize));
+      this.reading = await this.measured.catch(() => last);
+      if (this.reading?.state !== last?.state && !this.#isStopped) onChange();
       await sleep(INTERVAL_MS, undefined, { ref: false });
     }
-  };
-  if (database?.kind === 'sqlite') void watch(dirname(database.path));
-  return {
-    stop: () => {
-      isStopped = true;
-    },
-  };
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
 }

@@ -6,6 +6,7 @@ import type { AddressInfo, Server } from 'node:net';
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { diskReading } from '../../../core/features/acme/orders/disk-reserve.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { refusal } from '../../../core/runtime/result.ts';
 import { hostTls } from '../../../io/pki/client-tls.ts';
@@ -25,7 +26,7 @@ import { databaseConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
 import { MailServer } from '../acme/validate/testing/mail-server.ts';
 import { certificateCheck } from '../certificates/checks/certificates.ts';
-import { diskCheck, NODE_CHECKS } from '../overview/checks.ts';
+import { NODE_CHECKS } from '../overview/checks.ts';
 import { createChannels } from './channels.ts';
 import { NOTIFICATION_CHECKS } from './checks.ts';
 import { Deliveries } from './deliveries.ts';
@@ -98,12 +99,7 @@ function node(
   let nowMs = Date.now();
   const monoMs = () => nowMs;
   const { host } = new URL(config.baseUrl);
-  const disk = diskCheck(async () => ({
-    bavail: space.freeBytes,
-    blocks: space.diskBytes,
-    bsize: 1,
-  }));
-  const checks: Check[] = [certificateCheck(), NODE_CHECKS[0]!, disk, ...NOTIFICATION_CHECKS];
+  const checks: Check[] = [certificateCheck(), ...NODE_CHECKS, ...NOTIFICATION_CHECKS];
   const tlsFor = () => tls;
   const slots = new Slots();
   const failed = () => slots.get(Deliveries).failed(config);
@@ -112,6 +108,7 @@ function node(
       nowMs,
       config,
       reader,
+      disk: Promise.resolve(diskReading(space.freeBytes, space.diskBytes)),
       engine,
       slots,
       node: side(),

@@ -2,12 +2,12 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { type DiskReading, diskReading } from '../../../core/features/acme/orders/disk-reserve.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
 import { StoreError } from '../../../io/store/store.ts';
-import type { Finding } from '../../health/check.ts';
 import { codesOf, runChecks } from '../../testing/checks.ts';
 import { withMembers } from '../../testing/members.ts';
-import { diskCheck, NODE_CHECKS } from './checks.ts';
+import { NODE_CHECKS } from './checks.ts';
 
 const config = { database: { url: 'postgres://db.test/akamu' } };
 
@@ -45,16 +45,16 @@ test('a node is in error while it is not ready', async () => {
   assert.equal(await codesOf(NODE_CHECKS, { config }), []);
 });
 
-test('a disk is low below 10% free space, and recovers above 12%', async () => {
-  const context = { config: { database: { url: 'sqlite:///nowhere/akamu.db' } } };
-  const seen: unknown[] = [];
-  let findings: readonly Finding[] = [];
-  for (const bavail of [10, 9, 12, 13]) {
-    const disk = diskCheck(async () => ({ bavail, blocks: 100, bsize: 4096 }));
-    findings = await runChecks([disk], context, findings);
-    seen.push(findings.flatMap(({ code, alertId }) => [code, alertId]));
-  }
-  assert.equal(seen, [[], ['disk-low', 'disk/ca.test'], ['disk-low', 'disk/ca.test'], []]);
+test('a disk is reported while it is low, and if it cannot be measured', async () => {
+  const config = { database: { url: 'sqlite:///nowhere/akamu.db' } };
+  const run = (disk: Promise<DiskReading>) => runChecks(NODE_CHECKS, { config, disk });
+  assert.equal(await run(Promise.resolve(diskReading(10 * 2 ** 30, 100 * 2 ** 30))), []);
+  const [low] = await run(Promise.resolve(diskReading(9 * 2 ** 30, 100 * 2 ** 30)));
+  assert.equal([low?.code, low?.alertId], ['disk-low', 'disk/ca.test']);
+  assert.is(low?.details?.[0], 'Free space: 9216 MiB (9%)');
+  const failed = Promise.reject(new Error('EIO'));
+  failed.catch(() => {});
+  assert.is(await run(failed).catch(String), 'Error: EIO');
 });
 
 test('a clock jump is reported until it is corrected', () =>

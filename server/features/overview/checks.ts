@@ -1,14 +1,18 @@
 // The checks of the node itself: its readiness, clock and disk. Invariant: they need no database.
 
-import { stat, statfs } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { stat } from 'node:fs/promises';
+import type { DiskReading } from '../../../core/features/acme/orders/disk-reserve.ts';
 import { CLOCK_FIX } from '../../../core/runtime/clock-guard.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { type Check, check } from '../../health/check.ts';
 
-/** Free fractions of the disk. The gap keeps a disk near the threshold from flapping. */
-const LOW_BELOW = 0.1;
-const ENOUGH_ABOVE = 0.12;
+declare module '../../health/check.ts' {
+  interface CheckContext {
+    /** The latest measurement of a SQLite database's disk. */
+    readonly disk: Promise<DiskReading> | undefined;
+  }
+}
+
 const BYTES_PER_MIB = 1_048_576;
 const STILL_SIGNING = 'The node still issues certificates and CRLs, with the dates of this clock.';
 const DATABASE_FIX = 'check the disk or the database server; the node resumes by itself';
@@ -72,50 +76,45 @@ const clock = check({
   },
 });
 
-type Statfs = (path: string) => Promise<{ bavail: number; blocks: number; bsize: number }>;
-
 /** Also sets the metrics of the disk. */
-export function diskCheck(measure: Statfs = statfs): Check {
-  return check({
-    finds: {
-      'disk-low': {
-        severity: 'warning',
-        scope: 'node',
-        doc:
-          'The disk with the SQLite database has under 10% free, and ' +
-          '[orders may be limited](../reference/policy.md#a-full-disk). Free up space, or ' +
-          '[set a retention](retention.md). The finding ends when over 12% is free.',
+const diskSpace = check({
+  finds: {
+    'disk-low': {
+      severity: 'warning',
+      scope: 'node',
+      doc:
+        'The disk with the SQLite database has under 10% free, and ' +
+        '[orders may be limited](../reference/policy.md#a-full-disk). Free up space, or ' +
+        '[set a retention](retention.md). The finding ends when over 12% is free.',
+    },
+  },
+  run: async ({ config, self, metrics, disk }) => {
+    const database = parseDatabaseUrl(config.database.url);
+    if (database?.kind !== 'sqlite') return [];
+    const { path } = database;
+    metrics.set('akamu_store_file_bytes', await sizeOf(path), { file: 'database' });
+    metrics.set('akamu_store_file_bytes', await sizeOf(`${path}-wal`), { file: 'log' });
+    if (disk === undefined) return [];
+    const { freeBytes, totalBytes, isLow } = await disk;
+    metrics.set('akamu_store_free_bytes', freeBytes);
+    if (!isLow) return [];
+    const freeMib = Math.floor(freeBytes / BYTES_PER_MIB);
+    return [
+      {
+        code: 'disk-low',
+        alertId: `disk/${self.host}`,
+        message: `The database disk on ${self.name} is almost full`,
+        details: [
+          `Free space: ${freeMib} MiB (${Math.floor((100 * freeBytes) / totalBytes)}%)`,
+          'To keep room for revocations, the node limits new orders before the disk is full.',
+        ],
+        fix: `free up space for ${path}, or enlarge the disk`,
       },
-    },
-    run: async ({ config, self, metrics }, previous) => {
-      const database = parseDatabaseUrl(config.database.url);
-      if (database?.kind !== 'sqlite') return [];
-      const { path } = database;
-      metrics.set('akamu_store_file_bytes', await sizeOf(path), { file: 'database' });
-      metrics.set('akamu_store_file_bytes', await sizeOf(`${path}-wal`), { file: 'log' });
-      const { bavail, blocks, bsize } = await measure(dirname(path));
-      metrics.set('akamu_store_free_bytes', bavail * bsize);
-      const free = bavail / blocks;
-      const isLow = previous.length > 0 ? free <= ENOUGH_ABOVE : free < LOW_BELOW;
-      if (!isLow) return [];
-      const freeMib = Math.floor((bavail * bsize) / BYTES_PER_MIB);
-      return [
-        {
-          code: 'disk-low',
-          alertId: `disk/${self.host}`,
-          message: `The database disk on ${self.name} is almost full`,
-          details: [
-            `Free space: ${freeMib} MiB (${Math.floor(100 * free)}%)`,
-            'To keep room for revocations, the node limits new orders before the disk is full.',
-          ],
-          fix: `free up space for ${path}, or enlarge the disk`,
-        },
-      ];
-    },
-  });
-}
+    ];
+  },
+});
 
-export const NODE_CHECKS: readonly Check[] = [readiness, clock, diskCheck()];
+export const NODE_CHECKS: readonly Check[] = [readiness, clock, diskSpace];
 
 async function sizeOf(file: string): Promise<number> {
   return (await stat(file).catch(() => undefined))?.size ?? 0;

@@ -5,6 +5,8 @@
 import type { Server, ServerOptions } from 'node:https';
 import { hostname } from 'node:os';
 import { createServer, type Server as TlsServer } from 'node:tls';
+import { hostIn } from '../../../core/features/acme/issuance/ca-powers.ts';
+import type { Identifier } from '../../../core/lib/names/identifier.ts';
 import { constraintViolation } from '../../../core/lib/names/name-constraints.ts';
 import { parseListenAddress } from '../../../io/address.ts';
 import type { Failure } from '../../../io/failure.ts';
@@ -127,10 +129,10 @@ export function adminHosts({ baseUrl, gossip, admin }: Config): readonly string[
 }
 
 /** As in the core's `Policy`. */
-export function adminUrls(config: Config): readonly string[] {
-  const { oidc, gossip } = config;
-  const others = [oidc?.consoleUrl ?? [], gossip?.peers ?? []].flat();
-  return [...adminHosts(config).map(urlOf), ...others.map((url) => new URL(url).origin)];
+export function ownHosts(config: Config): readonly Identifier[] {
+  const urls = [config.formerBaseUrls, config.oidc?.consoleUrl ?? [], config.gossip?.peers ?? []];
+  const hosts = [...adminHosts(config), ...urls.flat().map((url) => new URL(url).hostname)];
+  return hosts.flatMap((host) => hostIn(host) ?? []);
 }
 
 function urlOf(host: string): string {

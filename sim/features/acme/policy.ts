@@ -18,6 +18,7 @@ const KIDS = ['kid-0', 'kid-1', 'kid-2', 'kid-3', SHARED_KID] as const;
 export const POLICY: Policy = {
   baseUrl: BASE_URL,
   formerBaseUrls: [],
+  ownHosts: [{ type: 'dns', value: 'ca.sim' }],
   cas: [
     {
       id: 'default',

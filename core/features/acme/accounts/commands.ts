@@ -6,8 +6,8 @@ import { fromBase64Url } from '../../../lib/bytes.ts';
 import { done, refusal } from '../../../runtime/result.ts';
 import { peersUnreachable } from '../../operators/refusals.ts';
 import type { Transaction } from '../app.ts';
-import { readGrant } from '../contract/grant.ts';
-import { grantPowerError } from '../issuance/ca-powers.ts';
+import { grantCovers, readGrant } from '../contract/grant.ts';
+import { ownHostError } from '../issuance/ca-powers.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { configuredId, defaultIssuerIn, eabProfileError, profilesIn } from '../orders/profile.ts';
 import type { Policy } from '../policy.ts';
@@ -106,7 +106,7 @@ function readEabPolicy(
       const error = `the name policy does not allow operators to grant "${reading.value}": ${violation}`;
       return refusal('invalid_request', error, 'change the grant, or [policy.accounts.manual]');
     }
-    const reserved = grantPowerError(tx, by, reading.value);
+    const reserved = ownHostError(tx, by, (host) => grantCovers(reading.value, host));
     if (reserved !== undefined) {
       return refusal('permission_denied', reserved, 'leave that host out, or ask an administrator');
     }

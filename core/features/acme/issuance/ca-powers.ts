@@ -10,7 +10,6 @@ import { hostInCommonName, wordInCommonName } from '../../../lib/names/person.ts
 import { type CertificateTerms, isForServers, signsOcsp } from '../../ca/issuance.ts';
 import { hasAdministratorRole } from '../../operators/operators.ts';
 import type { Transaction } from '../app.ts';
-import { grantCovers } from '../contract/grant.ts';
 
 /** Why `operator` may not vouch for such a certificate; undefined if they may. */
 export function certificatePowerError(
@@ -19,19 +18,17 @@ export function certificatePowerError(
   names: readonly Identifier[],
   terms: CertificateTerms | undefined,
 ): string | undefined {
+  if (terms && signsOcsp(terms)) return powerError(tx, operator, 'signs OCSP responses');
   const isServer = terms === undefined || isForServers(terms.purposes);
   const hosts = names.flatMap((name) => {
     // Many TLS clients match the common name against the server's hostname.
     if (name.type === 'cn') return (isServer && hostIn(name.value)) || [];
     return name.type === 'dns' || name.type === 'ip' ? name : [];
   });
-  const own = ownHosts(tx).find(({ value: host }) => {
+  return ownHostError(tx, operator, ({ value: host }) => {
     const wildcard = host.replace(/^[^.]*/, '*');
     return hosts.some(({ value }) => value === host || value === wildcard);
   });
-  const power = terms && signsOcsp(terms) ? 'that signs OCSP responses' : own && ownHostText(own);
-  if (power === undefined || hasAdministratorRole(tx, operator)) return undefined;
-  return `only an administrator can issue or grant a certificate ${power}`;
 }
 
 /** The same for the operator who created an EAB key. An unknown one is no administrator. */
@@ -45,31 +42,26 @@ export function keyPowerError(
   return certificatePowerError(tx, creator, names, terms);
 }
 
-/** Why `operator` may not create this canonical grant; undefined if they may. */
-export function grantPowerError(
+/** The same for a certificate or a grant, which is valid for the hosts that it `covers`. */
+export function ownHostError(
   tx: Transaction,
   operator: string,
-  grant: string,
+  covers: (host: Identifier) => boolean,
 ): string | undefined {
-  const own = ownHosts(tx).find((host) => grantCovers(grant, host));
-  if (own === undefined || hasAdministratorRole(tx, operator)) return undefined;
-  return `"${grant}" would grant a certificate ${ownHostText(own)}`;
-}
-
-/** The hosts at which clients and operators reach this node or its peers. */
-function ownHosts({ policy, node }: Transaction): readonly Identifier[] {
-  const { baseUrl, formerBaseUrls, adminUrls = [] } = policy;
-  const members = node.gossip?.membership.present.map(({ url }) => url) ?? [];
-  return [baseUrl, ...formerBaseUrls, ...adminUrls, ...members].flatMap((url) => {
+  const members = (tx.node.gossip?.membership.present ?? []).flatMap(({ url }) => {
     const [, , authority = ''] = url.split('/');
     return hostIn(authority.replace(/:\d+$/, '')) ?? [];
   });
+  const own = tx.policy.ownHosts?.find(covers) ?? members.find(covers);
+  return own && powerError(tx, operator, `is valid for the CA's own host ${own.value}`);
 }
 
-function hostIn(text: string): Identifier | undefined {
+/** The hostname or address that a TLS client could take this text for. */
+export function hostIn(text: string): Identifier | undefined {
   return hostInCommonName(text) ?? wordInCommonName(text);
 }
 
-function ownHostText({ value }: Identifier): string {
-  return `that is valid for the CA's own host ${value}`;
+function powerError(tx: Transaction, operator: string, power: string): string | undefined {
+  if (hasAdministratorRole(tx, operator)) return undefined;
+  return `only an administrator can issue or grant a certificate that ${power}`;
 }

@@ -6,7 +6,7 @@ import { accepted, refused } from '../../../testing/expect.ts';
 import { POLICY, Rig } from '../../../testing/rig.ts';
 import type { DiskState } from '../contract/rules.ts';
 import { orderRules } from '../testing/rules.ts';
-import { diskState, withDiskLimits } from './disk-reserve.ts';
+import { type DiskReading, diskReading, withDiskLimits } from './disk-reserve.ts';
 
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
@@ -31,6 +31,7 @@ const LOOPS: { [what: string]: [limit: number, (client: Client, count: number) =
 };
 
 test('only a disk with little space, both as a share and in bytes, is nearly full', () => {
+  const diskState = (free: number, total: number) => diskReading(free, total).state;
   assert.is(diskState(40 * MIB, 400 * MIB), undefined);
   assert.is(diskState(39 * MIB, 400 * MIB), 'nearly full');
   assert.is(diskState(2 * GIB, 1000 * GIB), undefined);
@@ -42,6 +43,20 @@ test('only a disk with little space, both as a share and in bytes, is nearly ful
     undefined,
     'a file system that reports no size must not count as full',
   );
+});
+
+test('a warning or a limit ends only well above its threshold', () => {
+  const follow = (totalMib: number, ...freeMib: number[]) => {
+    let last: DiskReading | undefined;
+    return freeMib.map((free) => {
+      last = diskReading(free * MIB, totalMib * MIB, last);
+      return last.state ?? (last.isLow ? 'low' : 'fine');
+    });
+  };
+  assert.equal(follow(400, 39, 47, 49, 41), ['nearly full', 'nearly full', 'fine', 'fine']);
+  assert.equal(follow(400, 9, 11, 13, 11), ['full', 'full', 'nearly full', 'nearly full']);
+  assert.equal(follow(1e5, 2000, 2400, 2500), ['nearly full', 'nearly full', 'low']);
+  assert.equal(follow(1e5, 10_000, 9000, 11_900, 12_100), ['fine', 'low', 'low', 'fine']);
 });
 
 for (const [what, [limit, send]] of Object.entries(LOOPS)) {

@@ -14,11 +14,29 @@ const LIMITS = {
 const MIB = 2 ** 20;
 const RESERVE = { share: 0.1, maxBytes: 2048 * MIB };
 const FULL_BYTES = 10 * MIB;
+/** A threshold that has been crossed rises by this factor, so that a disk near it does not flap. */
+const RECOVERY = 1.2;
 
-/** Undefined if the disk has room. */
-export function diskState(freeBytes: number, totalBytes: number): DiskState | undefined {
-  if (freeBytes >= Math.min(RESERVE.share * totalBytes, RESERVE.maxBytes)) return undefined;
-  return freeBytes < FULL_BYTES ? 'full' : 'nearly full';
+export interface DiskReading {
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+  /** Whether to warn. On a large disk, that comes long before the limits. */
+  readonly isLow: boolean;
+  /** Undefined if the disk has room. */
+  readonly state: DiskState | undefined;
+}
+
+export function diskReading(
+  freeBytes: number,
+  totalBytes: number,
+  last?: DiskReading,
+): DiskReading {
+  const isUnder = (bytes: number, wasUnder = false) =>
+    freeBytes < bytes * (wasUnder ? RECOVERY : 1);
+  const isLow = isUnder(RESERVE.share * totalBytes, last?.isLow);
+  const isLimited = isLow && isUnder(RESERVE.maxBytes, last?.state !== undefined);
+  const state = isUnder(FULL_BYTES, last?.state === 'full') ? 'full' : 'nearly full';
+  return { freeBytes, totalBytes, isLow, state: isLimited ? state : undefined };
 }
 
 export function withDiskLimits(policy: Policy, disk: DiskState | undefined): Policy {

@@ -4,6 +4,7 @@
 import { hostname } from 'node:os';
 import * as assert from 'uvu/assert';
 import { OID } from '../../../../io/pki/x509/oids.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { SigningKey } from '../../../../tools/rig/signing-key.ts';
 import { ApiClient, Coverage } from '../../../api/testing/api-client.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
@@ -66,6 +67,19 @@ test("only an administrator issues a certificate that is valid for one of the CA
     ...create({ names: ['*.example.com', '*.acme.test', 'a.acme.test', '2001:db8::2'] }),
   );
   await desk.ok(...create({ commonName: 'acme.test', profile: 'people' }));
+});
+
+test('the same holds under a second CA, which clients may trust too', async () => {
+  const lab = tempDir();
+  const { desk, admin } = await start(`[[ca]]
+id = "lab"
+key_file = "${lab}/key.pem"
+cert_file = "${lab}/cert.pem"
+require_profile = false`);
+  await desk.ok(...create({ names: ['web.test'], ca: 'lab' }));
+  const request = create({ names: ['acme.test'], ca: 'lab' });
+  assert.match((await desk.fails('issuance_denied', ...request))['error'], "the CA's own host");
+  assert.is((await admin.ok(...request))['ca'], 'lab');
 });
 
 test("the same holds for a peer's host, which only the cluster knows", async () => {
