@@ -26,7 +26,6 @@ import type { FirstLogin } from '../features/operators/first-login.ts';
 import { hostProof } from '../features/operators/host-proof.ts';
 import type { HealthMonitor } from '../health/monitor.ts';
 import type { ServerEngine } from '../serve/engine.ts';
-import { createChecks } from '../serve/health.ts';
 import { Server } from '../serve/server.ts';
 import { readConfig } from './config.ts';
 
@@ -69,11 +68,6 @@ const GOSSIP: GossipConfig = {
   clockSkewToleranceSecs: 30,
 };
 
-/** Tests must not depend on this machine's free disk space. */
-async function portableChecks() {
-  return (await createChecks()).filter(({ finds }) => !Object.hasOwn(finds, 'disk-low'));
-}
-
 const sampleProcess = processSampler();
 
 export class Member {
@@ -108,7 +102,6 @@ export class Member {
       readConfig: read,
       log: textLog(write, level),
       validator: standInValidator(options.validate),
-      checks: await portableChecks(),
       sampleProcess,
     });
     try {
