@@ -14,7 +14,7 @@ import { grantingKey, isGrantInForce, operatorRuleViolation } from '../acme/acco
 import type { Transaction } from '../acme/app.ts';
 import { compromiseRefusal } from '../acme/certificates/compromise.ts';
 import { HeldProblem, isKeyHeld } from '../acme/held.ts';
-import { keyPowerError } from '../acme/issuance/ca-powers.ts';
+import { certificatePowerError, creatorOf } from '../acme/issuance/ca-powers.ts';
 import { supportsNames } from '../acme/issuance/direct.ts';
 import { readCertifiable } from '../acme/issuance/gate.ts';
 import type { Grantee } from '../acme/issuance/issue.ts';
@@ -78,7 +78,7 @@ export function holderFor(tx: Transaction, proof: Proof, command: EnrollCommand)
   if (other === undefined) return holder;
   throw denied(
     operatorRefusal(tx.policy, other) ??
-      keyPowerError(tx, key, [other]) ??
+      certificatePowerError(tx, creatorOf(key), [other]) ??
       `the EAB key ${grantedBy} does not grant "${other.value}"; remove it from the CSR's CN and SANs`,
   );
 }

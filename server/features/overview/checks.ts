@@ -90,11 +90,10 @@ const diskSpace = check({
   },
   run: async ({ config, self, metrics, disk }) => {
     const database = parseDatabaseUrl(config.database.url);
-    if (database?.kind !== 'sqlite') return [];
+    if (database?.kind !== 'sqlite' || disk === undefined) return [];
     const { path } = database;
     metrics.set('akamu_store_file_bytes', await sizeOf(path), { file: 'database' });
     metrics.set('akamu_store_file_bytes', await sizeOf(`${path}-wal`), { file: 'log' });
-    if (disk === undefined) return [];
     const { freeBytes, totalBytes, isLow } = await disk;
     metrics.set('akamu_store_free_bytes', freeBytes);
     if (!isLow) return [];

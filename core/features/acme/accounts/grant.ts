@@ -15,7 +15,7 @@ import { DNS_SUBTREES } from '../../../lib/names/subtrees.ts';
 import type { Transaction } from '../app.ts';
 import { grantCovers } from '../contract/grant.ts';
 import { HeldProblem, isGrantHeld } from '../held.ts';
-import { keyPowerError } from '../issuance/ca-powers.ts';
+import { certificatePowerError, creatorOf } from '../issuance/ca-powers.ts';
 import type { Policy } from '../policy.ts';
 import { ACCOUNT } from '../records/kinds.ts';
 import { eabRecordOf, MANUAL } from '../records/records.ts';
@@ -30,7 +30,7 @@ export function grantingKey(tx: Transaction, account: Draft, name: Identifier): 
   const key = eabRecordOf(tx, account);
   if (key === undefined) tx.trySync('a refusal');
   if (!isGrantInForce(binding.kid, account, key)) return undefined;
-  if (keyPowerError(tx, key, [name]) !== undefined) return undefined;
+  if (certificatePowerError(tx, creatorOf(key), [name]) !== undefined) return undefined;
   if (isGrantHeld(tx, account)) throw new HeldProblem("this account's EAB key");
   return binding.kid;
 }

@@ -16,7 +16,7 @@ export function certificatePowerError(
   tx: Transaction,
   operator: string,
   names: readonly Identifier[],
-  terms: CertificateTerms | undefined,
+  terms?: CertificateTerms,
 ): string | undefined {
   if (terms && signsOcsp(terms)) return powerError(tx, operator, 'signs OCSP responses');
   const isServer = terms === undefined || isForServers(terms.purposes);
@@ -31,17 +31,6 @@ export function certificatePowerError(
   });
 }
 
-/** The same for the operator who created an EAB key. An unknown one is no administrator. */
-export function keyPowerError(
-  tx: Transaction,
-  eabKey: Draft | undefined,
-  names: readonly Identifier[],
-  terms?: CertificateTerms,
-): string | undefined {
-  const creator = asString(eabKey && registerMember(eabKey, 'made', 'by')) ?? '';
-  return certificatePowerError(tx, creator, names, terms);
-}
-
 /** The same for a certificate or a grant, which is valid for the hosts that it `covers`. */
 export function ownHostError(
   tx: Transaction,
@@ -54,6 +43,11 @@ export function ownHostError(
   });
   const own = tx.policy.ownHosts?.find(covers) ?? members.find(covers);
   return own && powerError(tx, operator, `is valid for the CA's own host ${own.value}`);
+}
+
+/** The operator who vouches for an EAB key's grants. An unknown one is no administrator. */
+export function creatorOf(eabKey: Draft | undefined): string {
+  return asString(eabKey && registerMember(eabKey, 'made', 'by')) ?? '';
 }
 
 /** The hostname or address that a TLS client could take this text for. */

@@ -25,7 +25,7 @@ import {
 } from '../records/records.ts';
 import { canceledMsOf } from '../star/auto-renewal.ts';
 import { type Problem, problem } from '../web/problem.ts';
-import { certificatePowerError, keyPowerError } from './ca-powers.ts';
+import { certificatePowerError, creatorOf } from './ca-powers.ts';
 import { caaQuestions, unprovenCaaQuestions } from './caa.ts';
 import { type Denial, gate, type SubjectKey } from './gate.ts';
 import { keptSubjectNames } from './kept-subject.ts';
@@ -74,7 +74,9 @@ export function checkOrderAtGate(
   const key = info && { ...info, isCompromised };
   const ca = caOf(spec);
   const held = record && heldSubject(tx, record, grantedBy, signedKey ?? info?.spkiHash);
-  const powerError = grantedBy && keyPowerError(tx, account?.eabKey, grantedNames(tx, spec), terms);
+  const powerError =
+    grantedBy &&
+    certificatePowerError(tx, creatorOf(account?.eabKey), grantedNames(tx, spec), terms);
   const applicant = { for: 'order', account, grantedBy, powerError } as const;
   return gate({ ...applicant, policy, ca, identifiers, profile, terms, key, held }, tx.now.wallMs);
 }
@@ -132,9 +134,9 @@ export function directDenial(
   const account = { record, status, eabKey: eabRecordOf(tx, record) };
   const subjectNames = keptSubjectNames(request);
   const names = [...identifiers, ...(subjectNames ?? [])];
-  const powerError = grantedBy
-    ? keyPowerError(tx, account.eabKey, names, terms)
-    : direct.operator && certificatePowerError(tx, direct.operator, names, terms);
+  const voucher = grantedBy ? creatorOf(account.eabKey) : direct.operator;
+  const powerError =
+    voucher === undefined ? undefined : certificatePowerError(tx, voucher, names, terms);
   const applicant = { for: grantee ? 'order' : 'manual', account, grantedBy, powerError } as const;
   const key = { ...direct.key, isCompromised: !!compromiseRefusal(tx, direct.key.spkiHash) };
   const held = heldSubject(tx, record, grantedBy, key.spkiHash);

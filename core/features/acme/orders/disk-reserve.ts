@@ -26,17 +26,13 @@ export interface DiskReading {
   readonly state: DiskState | undefined;
 }
 
-export function diskReading(
-  freeBytes: number,
-  totalBytes: number,
-  last?: DiskReading,
-): DiskReading {
-  const isUnder = (bytes: number, wasUnder = false) =>
-    freeBytes < bytes * (wasUnder ? RECOVERY : 1);
-  const isLow = isUnder(RESERVE.share * totalBytes, last?.isLow);
+/** `free` and `total` are bytes. */
+export function diskReading(free: number, total: number, last?: DiskReading): DiskReading {
+  const isUnder = (bytes: number, wasUnder = false) => free < bytes * (wasUnder ? RECOVERY : 1);
+  const isLow = isUnder(RESERVE.share * total, last?.isLow);
   const isLimited = isLow && isUnder(RESERVE.maxBytes, last?.state !== undefined);
   const state = isUnder(FULL_BYTES, last?.state === 'full') ? 'full' : 'nearly full';
-  return { freeBytes, totalBytes, isLow, state: isLimited ? state : undefined };
+  return { freeBytes: free, totalBytes: total, isLow, state: isLimited ? state : undefined };
 }
 
 export function withDiskLimits(policy: Policy, disk: DiskState | undefined): Policy {
