@@ -56,7 +56,7 @@ const CRL_FACTS = object({
   baseNumber: optional(CRL_NUMBER),
   /** Whether it points to a delta CRL (§5.2.6). */
   namesDelta: flag,
-  /** The serial numbers on hold. They are neither revoked here nor known to be good. */
+  /** The holds that an earlier release has skipped. They are neither revoked nor known to be good. */
   holds: list(SERIAL),
   /** The holds that a delta CRL ends. */
   releases: list(SERIAL),

@@ -80,7 +80,7 @@ export function noteIndexLines(
   return done({ changed: count });
 }
 
-/** Accepts that these lines stay unapplied, until an import revokes them or puts them on hold. */
+/** Accepts that these lines stay unapplied, until an import revokes them. */
 export function vouchForLines(
   tx: Transaction,
   { ids }: { readonly ids: readonly string[] },

@@ -283,7 +283,7 @@ test("Akamu's own CRL brings back each revocation, and so does an archive of tho
   );
 });
 
-test("another tool's CRL and index.txt bring each reason, but a hold is no revocation", async () => {
+test("another tool's CRL and index.txt bring each reason, including a hold", async () => {
   const member = await start('foreign');
   const atMs = Date.UTC(2024, 0, 2, 3, 4, 5);
   const entries = Object.values(CODES).map((reason) => ({
@@ -302,17 +302,13 @@ test("another tool's CRL and index.txt bring each reason, but a hold is no revoc
     'keyTime,20231231000000Z': 1,
     'CAkeyTime,20231231000000Z': 2,
     'holdInstruction,holdInstructionReject': 6,
-    removeFromCRL: 6,
   }).map(([name, reason], at) => ({ name, serial: `${30 + at}`, reason, atMs }));
   const lines = spellings.map(
     ({ name, serial }) => `R\t491231000000Z\t240102030405Z,${name}\t${serial}\tunknown\t/CN=a\n`,
   );
   writeFileSync(path('index.txt'), lines.join(''));
   await akamuAt(member, ['cert', 'import', path('index.txt'), '--trust-index', 'default']);
-  await assertPublished(
-    member,
-    [...entries, ...spellings].filter(({ reason }) => reason !== CODES.certificateHold),
-  );
+  await assertPublished(member, [...entries, ...spellings]);
 });
 
 test('the journal brings each revocation back into an older database', async () => {

@@ -205,17 +205,18 @@ test('a line of index.txt without a certificate is revoked as advised, or vouche
   assert.equal(await importLines(...lines), ['CN=stayer']);
 });
 
-test('a line is reported only until its hold is released', async () => {
+test('a hold in index.txt is a revocation, and is reported if its certificate is missing', async () => {
   const serial = await issue('held.crt', 'create', 'held.example.com');
   const { notAfterMs } = JSON.parse((await akamu('cert', 'show', serial, '--json')).out);
   const expiry = new Date(notAfterMs).toISOString().replace(/^20|[-T:]|\.\d+/g, '');
   const rest = `${serial} unknown /CN=held.example.com`;
   const held = await importLines(`R ${expiry} 240101000000Z,certificateHold ${rest}`);
-  assert.ok(held.includes('CN=held'));
-  assert.not.ok((await importLines(`V ${expiry}  ${rest}`)).includes('CN=held'));
-  await importLines('S 490101000000Z  0D unknown /CN=suspended');
+  assert.not.ok(held.includes('CN=held'));
+  await importLines(`V ${expiry}  ${rest}`);
+  assert.match((await akamu('cert', 'show', serial)).out, /revoked since 2024.*certificateHold/);
+  const lost = await importLines('S 490101000000Z  0D unknown /CN=suspended');
+  assert.ok(lost.includes('CN=suspended'));
   await review('--yes');
-  assert.equal(await importLines('V 490101000000Z  0D unknown /CN=suspended'), []);
 });
 
 test('revoking by name points to lost certificates, even those that were vouched for', async () => {

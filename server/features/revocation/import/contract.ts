@@ -9,6 +9,8 @@ export const MAX_ITEM_LENGTH = 128 * 1024;
 export const MAX_LINE_LENGTH = 16 * 1024;
 /** In DER: about 300,000 entries. */
 export const MAX_CRL_BYTES = 16 * 1024 * 1024;
+/** The released holds of one CRL. */
+export const MAX_RELEASED = 300_000;
 /** Enough for such a CRL as PEM. */
 export const MAX_TEXT_LENGTH = 1.5 * MAX_CRL_BYTES;
 
@@ -18,7 +20,7 @@ export const SKIP_REASONS = {
   expired: 'expired',
   'ca-certificate': "this CA's own certificate, or that of another CA under its parent",
   'serial-taken': 'another certificate has this serial number',
-  hold: 'a hold, which Akamu cannot release',
+  released: 'a hold that the old CA has released',
   refused: "a parent's CRL that an import cannot apply",
   'parent-index': 'it belongs to a parent CA',
   unmatched: 'no certificate has this serial number',

@@ -4,7 +4,7 @@ import { timestampBound } from '../../../../core/crdt/hlc.ts';
 import { IssuerEvidence } from '../../../../core/features/revocation/coverage.ts';
 import type { Evidence } from '../../../../core/features/revocation/evidence.ts';
 import { withContext } from '../../../../core/lib/explanation.ts';
-import { parseAnyCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import type { AnyCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
 import { fetchPages } from '../../../cli/search-results.ts';
 import { addCoverage, GAP_TEXTS, uncoveredText } from './coverage-counts.ts';
@@ -27,8 +27,7 @@ export class CoverageReport {
   }
 
   /** Takes a CRL that the server has accepted. */
-  addCrl(file: string, ca: string, der: Uint8Array, hasInvalidEntry: boolean): void {
-    const crl = parseAnyCrl(der);
+  addCrl(file: string, ca: string, crl: AnyCrl, hasInvalidEntry: boolean): void {
     const facts = crlFacts(crl);
     const addedMs = Date.now();
     const caveat = hasInvalidEntry ? 'an entry is invalid' : whyNoEvidence(crl, facts, addedMs);

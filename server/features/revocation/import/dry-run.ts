@@ -7,7 +7,7 @@ import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { certificateFacts, wasIssuedByAkamu } from './facts.ts';
-import { type Indexed, mismatch, parseIndexLine } from './index-file.ts';
+import { type Indexed, isHold, mismatch, parseIndexLine } from './index-file.ts';
 import type { ImportResult } from './schemas.ts';
 
 export type Planned = Indexed &
@@ -42,11 +42,12 @@ export class DryRun {
   /** Corrects the server's result for a line of index.txt. */
   match(text: string, result: ImportResult): ImportResult {
     const certificate = this.certificates.get(result.serial ?? '');
-    if (certificate === undefined || ['invalid', 'hold'].includes(result.outcome)) return result;
+    if (certificate === undefined || result.outcome === 'invalid') return result;
     const line = parseIndexLine(text);
     const { serial, revocation } = line;
     const detail = mismatch(line, certificate);
     if (detail !== undefined) return { serial, outcome: 'mismatch', detail };
-    return { serial, ca: certificate.ca, outcome: revocation ? 'imported' : 'known' };
+    const outcome = revocation ? 'imported' : 'known';
+    return { serial, ca: certificate.ca, outcome, isHold: isHold(line) };
   }
 }

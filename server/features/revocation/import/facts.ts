@@ -12,7 +12,6 @@ import {
 } from '../../../../core/features/revocation/evidence.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
-import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { type Certificate, isCaCertificate } from '../../../../io/pki/x509/certificate.ts';
 import {
   type AnyCrl,
@@ -32,7 +31,7 @@ import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 export function whyNoEvidence(crl: AnyCrl, facts: CrlFacts, nowMs: number): string | undefined {
   if (isFromAkamu(crl)) return 'Akamu signed it';
   if (crl.thisUpdateMs > nowMs + CLOCK_GRACE_MS) return 'its date is in the future';
-  if (!fitsRecord(facts)) return `it has over ${MAX_HOLDS} holds, or an oversized field`;
+  if (!fitsRecord(facts)) return 'it has an oversized field';
   return undefined;
 }
 
@@ -58,8 +57,9 @@ export function crlFacts(crl: AnyCrl): CrlFacts {
     scope: scopeOf(crl),
     ...(baseNumber !== undefined && { baseNumber: String(baseNumber) }),
     namesDelta: findExtension(extensions, 'freshestCrl') !== undefined,
-    holds: serialsWithReason(crl, REVOCATION_REASONS.certificateHold),
-    releases: serialsWithReason(crl, REMOVE_FROM_CRL),
+    // Its holds become revocations. Only evidence that an earlier release has stored lists any.
+    holds: [],
+    releases: serialsWithReason(crl, REMOVE_FROM_CRL).slice(0, MAX_HOLDS),
   };
 }
 

@@ -134,7 +134,8 @@ test.after(async () => {
 
 test('a dry run and bad input change nothing', async () => {
   const plan = await akamu('cert import issued web.pem crl.pem --dry-run');
-  assert.match(plan, 'would import 4 certificates and 2 revocations');
+  assert.match(plan, 'would import 4 certificates and 3 revocations');
+  assert.match(plan, 'would permanently revoke 1 certificate that the old CA had on hold');
   assert.not.match(plan, 'already had');
   const forged = readFileSync('old,1.crl');
   writeFileSync('forged.crl', forged.with(forged.indexOf('240102'), 0x31));
@@ -189,23 +190,21 @@ test('an import keeps dates and reasons, says what it skips, and is audited', as
   symlinkSync('.', 'issued/loop');
   writeFileSync('._crl.pem', Buffer.from('0005160700020000', 'hex'));
   const output = await akamu('cert import old,1.crl issued ca ._crl.pem');
-  assert.match(output, 'imported 4 certificates and 2 revocations');
+  assert.match(output, 'imported 4 certificates and 3 revocations');
   assert.match(output, 'skipped 1 certificate: expired\n  issued/04.pem: 04');
   assert.not.match(output, /this CA's own|\._crl/);
-  assert.match(output, /skipped 1 revocation: a hold.*\n {2}old,1.crl: 03/);
+  assert.match(output, 'permanently revoked 1 certificate that the old CA had on hold');
   assert.equal(output.match(/warning: [^;]*/g), [
-    'warning: certificates on hold count as valid',
-    'warning: CA "default" has 1 imported certificate that may have been revoked',
     'warning: index.txt may have revocations that no CRL has yet',
   ]);
-  assert.match(output, '1 certificate: on hold in the CRL');
   const atMs = Date.UTC(2024, 0, 2, 3, 4, 5);
   assert.equal(await crlEntries(), [
+    { serial: '03', atMs, reason: 6 },
     { serial: '05', atMs, reason: 4 },
     { serial: LONG, atMs, reason: 1 },
   ]);
   assert.match(ocsp('web'), 'web.pem: good');
-  for (const name of ['leaked', 'mislaid'])
+  for (const name of ['leaked', 'held', 'mislaid'])
     assert.match(ocsp(name), /: revoked.*Jan {2}2 03:04:05 2024/s);
   assert.match(await akamu('audit list'), 'imported');
 });
@@ -228,7 +227,7 @@ test('a long bundle is read in any encoding, and repeating an import changes not
     await akamu('cert import bundle web.der --json'),
   );
   assert.equal(certificates, { imported: 0, known: 2 });
-  assert.equal(revocations, { imported: 0, known: 2 });
+  assert.equal(revocations, { imported: 0, known: 3 });
 });
 
 test('a long CRL takes several requests', async () => {
@@ -276,7 +275,7 @@ test('a restore keeps the CRL, and an archive brings back the certificates', asy
   assert.match(await akamu('cert export partial.gz'), 'warning: this result may be incomplete');
   assert.match(
     await akamu('cert import archive.gz'),
-    'imported 6 certificates and 0 revocations\nalready had 0 certificates and 2 revocations',
+    'imported 6 certificates and 0 revocations\nalready had 0 certificates and 3 revocations',
   );
   assert.match(await akamu(`cert show ${LONG}`), /revoked since 2024-01-02.*keyCompromise/);
   await akamu('node accept-loss --yes');

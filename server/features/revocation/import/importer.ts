@@ -5,15 +5,22 @@
 import { basename } from 'node:path';
 import { IMPORT_PAGE } from '../../../../core/features/revocation/import.ts';
 import { toExplanation } from '../../../../core/lib/explanation.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
+import { type AnyCrl, parseAnyCrl, serialsWithReason } from '../../../../io/pki/x509/crl-reader.ts';
+import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { MAX_ITEM_LENGTH } from './contract.ts';
 import { CoverageReport } from './coverage-report.ts';
 import { DryRun } from './dry-run.ts';
+import { crlFacts } from './facts.ts';
 import { type Entry, filesBelow, isStaleIndex, readEntries } from './files.ts';
 import { IndexImporter } from './index-importer.ts';
 import type { Summary } from './summary.ts';
 import { Tally } from './tally.ts';
+
+/** `crl` is in base64. `parsed` is undefined if it is malformed. */
+type CrlFile = { readonly file: string; readonly crl: string; readonly parsed: AnyCrl | undefined };
 
 export const MAX_BATCH_LENGTH = 2 * 1024 * 1024;
 
@@ -73,9 +80,9 @@ export class Importer {
     if (this.#batch.length > 0) await this.#sendBatch();
     const accepted = new Set<string>();
     const skipped = new Set<string>();
-    for (const [crl, file] of this.#crls) {
-      const isAccepted = await this.#sendCrl(file, crl);
-      (isAccepted ? accepted : skipped).add(file);
+    for (const crl of newestFirst(this.#crls)) {
+      const isAccepted = await this.#sendCrl(crl);
+      (isAccepted ? accepted : skipped).add(crl.file);
     }
     const { errors, warnings } = this.#summary;
     for (const file of skipped) {
@@ -135,12 +142,13 @@ export class Importer {
   }
 
   /** Returns whether the server accepted it. */
-  async #sendCrl(file: string, crl: string): Promise<boolean> {
+  async #sendCrl({ file, crl, parsed }: CrlFile): Promise<boolean> {
     const { dryRun } = this.#summary;
+    const released = parsed && (await this.#releasedHolds(crl, parsed));
     let hasInvalidEntry = false;
     for (let offset = 0; ;) {
       this.#draw(`CRL entries processed: ${offset}`);
-      const input = { crl, offset, dryRun };
+      const input = { crl, offset, released, dryRun };
       const page = await callRoute(this.#server, 'POST /admin/import/crl', input, 'results');
       if (page.skipped) {
         const { outcome, ...example } = page.skipped;
@@ -162,11 +170,37 @@ export class Importer {
       }
       if (page.next === null) {
         this.#tally.issuers.add(page.ca!);
-        this.#coverage.addCrl(file, page.ca!, Buffer.from(crl, 'base64'), hasInvalidEntry);
+        this.#coverage.addCrl(file, page.ca!, parsed!, hasInvalidEntry);
+        if (!hasInvalidEntry) this.#tally.releases.add(page.ca!, parsed!);
         this.#summary.crls++;
         return true;
       }
       offset = page.next;
     }
   }
+
+  /** Undefined if the CRL has no holds, or is not one of this CA's. */
+  async #releasedHolds(crl: string, parsed: AnyCrl): Promise<readonly string[] | undefined> {
+    const holds = unlessMalformed(() =>
+      serialsWithReason(parsed, REVOCATION_REASONS.certificateHold),
+    );
+    if (!holds?.length) return undefined;
+    // Only the server can tell which issuer has signed it.
+    const input = { crl, offset: parsed.entries.length, dryRun: true };
+    const { ca } = await callRoute(this.#server, 'POST /admin/import/crl', input, 'results');
+    if (ca === undefined) return undefined;
+    const facts = crlFacts(parsed);
+    return holds.filter((serial) => this.#tally.isReleased(ca, serial, facts));
+  }
+}
+
+/** A later CRL may release a hold, or give it a final reason. */
+function newestFirst(files: ReadonlyMap<string, string>): readonly CrlFile[] {
+  const crls = [...files].map(([crl, file]) => {
+    return { file, crl, parsed: unlessMalformed(() => parseAnyCrl(Buffer.from(crl, 'base64'))) };
+  });
+  return crls.sort(({ parsed: a }, { parsed: b }) => {
+    if (a === undefined || b === undefined) return Number(!a) - Number(!b);
+    return b.thisUpdateMs - a.thisUpdateMs || Number(b.number - a.number);
+  });
 }

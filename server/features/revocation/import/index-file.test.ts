@@ -28,13 +28,13 @@ test('a line has dates of either length, and every reason that OpenSSL writes', 
     ['', 0],
     [',CACompromise', 2],
     [',keyTime,20231231000000Z', 1],
+    [',certificateHold', 6],
+    [',holdInstruction,holdInstructionReject', 6],
   ] as const) {
     const { revocation } = line('/CN=a', `240102030405Z${suffix}`);
     assert.equal(revocation, { atMs: Date.UTC(2024, 0, 2, 3, 4, 5), reason });
   }
-  for (const reason of ['certificateHold', 'holdInstruction,holdInstructionReject']) {
-    assert.ok(line('/CN=a', `240102030405Z,${reason}`).isHeld);
-  }
+  assert.is(line('/CN=a', '240102030405Z,removeFromCRL').revocation, undefined);
   for (const revocation of ['yesterday', '240230000000Z', '240102030405Z,constructor']) {
     assert.throws(() => line('/CN=a', revocation));
   }

@@ -17,8 +17,6 @@ export interface IndexLine {
   /** As in the file, such as `/O=Example/CN=alice`. */
   readonly subject: string;
   readonly revocation?: Revocation;
-  /** It is on hold or suspended, which is no revocation. */
-  readonly isHeld?: true;
 }
 
 /** What a line must agree with. */
@@ -26,21 +24,21 @@ export type Indexed = Pick<Certificate, 'serial' | 'notAfterMs' | 'subject'>;
 
 const { unspecified, keyCompromise, cACompromise, certificateHold } = REVOCATION_REASONS;
 
-/** By lower-case name. OpenSSL has four of its own, of which `removeFromCRL` ends a hold. */
+/** By lower-case name. OpenSSL has three of its own. */
 const REASONS: ReadonlyMap<string, number> = new Map([
   ...Object.entries(REVOCATION_REASONS).map(([name, code]) => [name.toLowerCase(), code] as const),
   ['keytime', keyCompromise],
   ['cakeytime', cACompromise],
   ['holdinstruction', certificateHold],
-  ['removefromcrl', certificateHold],
 ]);
 
 export function isIndexLine(line: string): boolean {
   return /^[VRES]\t\d{12,14}Z\t/.test(line);
 }
 
+/** `S` is a suspension, and the reason `removeFromCRL` ends a hold. */
 export function isRevokedLine(line: string): boolean {
-  return line.startsWith('R');
+  return /^[RS]/.test(line) && !/,removeFromCRL$/i.test(line.split('\t')[2] ?? '');
 }
 
 /** Throws X509Refusal or DerError. */
@@ -51,13 +49,18 @@ export function parseIndexLine(line: string): IndexLine {
     refuse('the line is not in the format of index.txt');
   }
   const certificate = { serial, notAfterMs: parseDate(expiry), subject };
-  if (line.startsWith('S')) return { ...certificate, isHeld: true };
   if (!isRevokedLine(line)) return certificate;
+  // A suspension has no date.
+  if (line.startsWith('S'))
+    return { ...certificate, revocation: { atMs: Date.now(), reason: certificateHold } };
   const [date = '', name] = revoked.split(',');
   const reason = name === undefined ? unspecified : REASONS.get(name.toLowerCase());
   if (reason === undefined) refuse('the line has an unknown revocation reason');
-  if (reason === certificateHold) return { ...certificate, isHeld: true };
   return { ...certificate, revocation: { atMs: parseDate(date), reason } };
+}
+
+export function isHold({ revocation }: IndexLine): boolean {
+  return revocation?.reason === certificateHold;
 }
 
 /** What differs between a line and the certificate with its serial number, if anything. */

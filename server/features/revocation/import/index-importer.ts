@@ -5,7 +5,7 @@ import { IMPORT_PAGE } from '../../../../core/features/revocation/import.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import type { DryRun } from './dry-run.ts';
-import { isRevokedLine } from './index-file.ts';
+import { isRevokedLine, parseIndexLine } from './index-file.ts';
 import type { ImportResult } from './schemas.ts';
 import type { Tally } from './tally.ts';
 
@@ -41,12 +41,24 @@ export class IndexImporter {
       return;
     }
     const importedBefore = summary.revocations.imported;
-    const rows = this.#dryRun ? plan : await this.#post(file, lines, ca, false);
-    for (const { line, result } of rows) {
-      this.#report(file, { line, result: this.#dryRun?.match(line, result) ?? result });
+    const kept: Row[] = [];
+    for (const { line, result } of plan) {
+      const row = { line, result: this.#dryRun?.match(line, result) ?? result };
+      if (!this.#isReleased(row)) kept.push(row);
+      else summary.add('revocation', 'released', exampleOf(file, line, result.serial));
     }
+    const texts = kept.map(({ line }) => line);
+    const rows = this.#dryRun ? kept : await this.#post(file, texts, ca, false);
+    for (const row of rows) this.#report(file, row);
     const imported = summary.revocations.imported - importedBefore;
     summary.indexFiles.push({ file, lines: lines.length, imported });
+  }
+
+  /** The file may be older than a CRL. */
+  #isReleased({ line, result: { ca, isHold } }: Row): boolean {
+    if (!isHold) return false;
+    const { serial, revocation } = parseIndexLine(line);
+    return this.#tally.isReleased(ca!, serial, { thisUpdateMs: revocation!.atMs });
   }
 
   async #post(source: string, all: readonly string[], ca: string | undefined, dryRun: boolean) {

@@ -22,7 +22,7 @@ import { orInvalid, requireStorable, type Unchanged } from './verify.ts';
 /** The stored certificate with a line's serial number: its issuer, and how it differs from the line. */
 type Comparison = { readonly ca: string; readonly detail: string | undefined };
 
-const UNAPPLIED: readonly Unchanged['outcome'][] = ['unmatched', 'mismatch', 'hold'];
+const UNAPPLIED: readonly Unchanged['outcome'][] = ['unmatched', 'mismatch'];
 
 /** `page` has an entry for each line. `notes` are for `note-index-lines`. */
 export async function matchIndex(
@@ -47,7 +47,7 @@ export async function matchIndex(
     if (certificate !== undefined)
       return { serial, outcome: ownOutcome(line, certificate, issuers) };
     const found = stored.get(serial) ?? [];
-    const item = orInvalid<ImportItem>('the line', () => itemOf(line, found, compared[at], issuer));
+    const item = orInvalid<ImportItem>('the line', () => itemOf(line, compared[at], issuer));
     const isUnmatched = 'outcome' in item && item.outcome === 'unmatched';
     // With several issuers, an earlier revocation of this serial number may be another's.
     return isUnmatched && issuers.length === 1 && found.some(showsRevocation)
@@ -58,16 +58,17 @@ export async function matchIndex(
   const notes = lines.flatMap((line, at) => {
     const item = page[at]!;
     if ('outcome' in line || !('outcome' in item)) return [];
-    const { revocation, isHeld = false, ...certificate } = line;
+    const { revocation, ...certificate } = line;
     const isMismatch = compared[at]?.detail !== undefined;
-    const mayEndHold = compared[at] !== undefined && !isMismatch && !revocation && !isHeld;
+    // An earlier release has stored the lines of holds.
+    const mayEndHold = compared[at] !== undefined && !isMismatch && !revocation;
     if (!UNAPPLIED.includes(item.outcome) && !mayEndHold) return [];
     return {
       ...certificate,
       subject: readableSubject(line.subject),
       ...(revocation && { revokedMs: Math.max(0, revocation.atMs) }),
       ...(ca !== undefined && { ca }),
-      isHeld,
+      isHeld: false,
       isMismatch,
     };
   });
@@ -101,21 +102,17 @@ function ownOutcome(
   return revocation ? 'ca-certificate' : 'known';
 }
 
-/** `records` are those with its serial number. */
 function itemOf(
   line: IndexLine,
-  records: readonly StoredRecord[],
   stored: Comparison | undefined,
   issuer: ImportIssuer | undefined,
 ): ImportItem | Unchanged {
-  const { serial, revocation, isHeld, notAfterMs } = line;
-  const certificate = records.find(({ kind }) => kind === CERTIFICATE.name);
+  const { serial, revocation, notAfterMs } = line;
   const detail = stored?.detail;
   // Two issuers can share a serial number.
   const isOtherIssuer = stored && issuer && !issuer.ids.includes(stored.ca);
   if (detail && !isOtherIssuer) return { serial, outcome: 'mismatch', detail };
   if (notAfterMs <= Date.now()) return { serial, outcome: 'expired' };
-  if (isHeld) return { serial, outcome: showsRevocation(certificate) ? 'known' : 'hold' };
   const ca = stored && !detail ? stored.ca : issuer?.id;
   if (revocation === undefined)
     return { serial, outcome: stored && !detail ? 'known' : 'unmatched' };

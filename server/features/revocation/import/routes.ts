@@ -12,7 +12,7 @@ import * as s from '../../../api/schema.ts';
 import { found, PAGING, parsePaging } from '../../../api/search.ts';
 import { optionalFlag, optionalText } from '../../../api/shape.ts';
 import { importParentCrl, type ParentCrlImport } from '../../ca/parent-crls.ts';
-import { MAX_ITEM_LENGTH, MAX_LINE_LENGTH, MAX_TEXT_LENGTH } from './contract.ts';
+import { MAX_ITEM_LENGTH, MAX_LINE_LENGTH, MAX_RELEASED, MAX_TEXT_LENGTH } from './contract.ts';
 import { knownIssuers } from './issuers.ts';
 import { matchIndex } from './match-index.ts';
 import { CoverageSearch, findRevokedSerials } from './queries.ts';
@@ -82,12 +82,20 @@ export const IMPORT_ROUTES = [
         example: 0,
         doc: 'Number of entries to skip.',
       },
+      released: {
+        type: 'texts',
+        optional: true,
+        max: MAX_RELEASED,
+        example: ['0a1b'],
+        doc: 'Serial numbers, in lower-case hex, whose holds a later CRL has released. Other holds become revocations.',
+      },
       dryRun: DRY_RUN,
     },
-    run: async ({ node, server, body: { crl: base64, offset = 0, dryRun = false } }) => {
+    run: async ({ node, server, body: { crl: base64, offset = 0, released, dryRun = false } }) => {
       const der = Buffer.from(base64, 'base64');
       const crl = verifyCrl(server.authorities, der);
-      if (!('outcome' in crl)) return importCrlEntries(node, crl, offset, dryRun);
+      if (!('outcome' in crl))
+        return importCrlEntries(node, crl, offset, dryRun, new Set(released));
       if (crl.outcome !== 'other-issuer') return done({ ...NO_ENTRIES, skipped: crl });
       const result = await importParentCrl({ node, server }, der, dryRun);
       return result?.ok ? done({ ...NO_ENTRIES, ...parentOutcome(result.value, crl) }) : result;

@@ -16,6 +16,7 @@ const RESULT = s.object('ImportResult', 'What happened to a certificate, a CRL o
   ),
   serial: s.optional(SERIAL),
   ca: s.optional(ISSUER),
+  isHold: s.optional(s.flag('True for a hold, which an import makes a permanent revocation.')),
   detail: s.optional(s.text('Why it is invalid, or the name of the other issuer.')),
 });
 

@@ -9,6 +9,7 @@ import {
   type ImportCommand,
   type ImportItem,
 } from '../../../../core/features/revocation/import.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { done, type Result } from '../../../../core/runtime/result.ts';
 import { isDelta } from '../../../../io/pki/x509/crl-reader.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
@@ -33,9 +34,9 @@ export async function importPage(
     if ('outcome' in item) return item;
     const { ca, serial } = item;
     const { certificate, ...rest } = response.value.results[index++]!;
-    return certificate
-      ? { ca, serial, outcome: certificate, ...rest }
-      : { ca, serial, outcome: rest.revocation! };
+    if (certificate) return { ca, serial, outcome: certificate, ...rest };
+    const isHold = item.revocation!.reason === REVOCATION_REASONS.certificateHold;
+    return { ca, serial, outcome: rest.revocation!, ...(isHold && { isHold }) };
   });
   return done({ results });
 }
@@ -46,13 +47,14 @@ export async function importCrlEntries(
   crl: VerifiedCrl,
   offset: number,
   dryRun: boolean,
+  released?: ReadonlySet<string>,
 ) {
   const entries = crl.entries.slice(offset, offset + CRL_REQUEST_ENTRIES);
   const endMs = performance.now() + CRL_REQUEST_MS;
   const results: ImportResult[] = [];
   do {
     const page = entries.slice(results.length, results.length + IMPORT_PAGE);
-    const items = page.map((entry) => entryItem(crl, entry));
+    const items = page.map((entry) => entryItem(crl, entry, released));
     const response = await importPage(node, items, { dryRun });
     if (!response?.ok) return response;
     results.push(...response.value.results);

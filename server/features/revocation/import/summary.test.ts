@@ -29,7 +29,10 @@ test('everything that is skipped is counted, with a limited number of examples',
     [1_001, 1_000, '996'],
   ] as const) {
     const summary = new Summary(false);
-    for (let n = 0; n < count; n++) summary.add('revocation', 'hold', { file: 'a' });
+    for (let n = 0; n < count; n++) {
+      summary.add('revocation', 'released', { file: 'a' });
+      summary.warn('a warning');
+    }
     const { skipped, warnings } = summary;
     assert.equal([skipped[0]!.count, skipped[0]!.examples.length], [count, kept]);
     assert.is(warnings.length, 1, 'a warning must not be repeated');

@@ -13,11 +13,6 @@ const REASONS = { ...SKIP_REASONS, 'other-file': 'no certificate or CRL in PEM o
 const MAX_EXAMPLES = 1000;
 const SHOWN_EXAMPLES = 5;
 const FAILURES: readonly Reason[] = ['invalid', 'serial-taken', 'refused'];
-const HOLD_WARNING = {
-  problem: 'certificates on hold count as valid',
-  fix: 'to revoke one permanently, run',
-  command: 'akamu revoke FILE',
-};
 
 type Reason = keyof typeof REASONS;
 type Example = { readonly file: string } & Pick<ImportResult, 'serial' | 'detail'>;
@@ -33,6 +28,8 @@ export class Summary {
   readonly dryRun: boolean;
   readonly certificates = { imported: 0, known: 0 };
   readonly revocations = { imported: 0, known: 0 };
+  /** The number of new revocations that were holds. */
+  holds = 0;
   /** The number of CRLs that were accepted. */
   crls = 0;
   /** `caveat` says why a CRL covers no certificate. */
@@ -57,7 +54,6 @@ export class Summary {
       (type === 'certificate' ? this.certificates : this.revocations)[outcome]++;
       return;
     }
-    if (outcome === 'hold') this.warn(HOLD_WARNING);
     let group = this.skipped.find((each) => each.type === type && each.reason === outcome);
     if (group === undefined) {
       group = { type, reason: outcome, count: 0, examples: [] };
@@ -104,11 +100,15 @@ export class Summary {
 }
 
 export function summaryText(summary: Summary): string {
-  const { dryRun, certificates, revocations, skipped } = summary;
+  const { dryRun, certificates, revocations, holds, skipped } = summary;
   const counts = (outcome: 'imported' | 'known'): string =>
     `${pluralize(certificates[outcome], 'certificate')} and ${pluralize(revocations[outcome], 'revocation')}`;
+  const held = `${pluralize(holds, 'certificate')} that the old CA had on hold`;
   return [
     `${dryRun ? 'would import' : 'imported'} ${counts('imported')}`,
+    ...(holds > 0
+      ? [`${dryRun ? 'would permanently revoke' : 'permanently revoked'} ${held}`]
+      : []),
     ...(certificates.known + revocations.known > 0 ? [`already had ${counts('known')}`] : []),
     ...truncateList(sourceLines(summary), SHOWN_EXAMPLES),
     ...summary.coverage.flatMap((issuer) => coverageLines(issuer, dryRun)),

@@ -1,6 +1,7 @@
 // Remembers what an import has sent so far, and counts each result once in its summary.
 
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { type HoldSource, Releases } from './holds.ts';
 import type { ImportResult } from './schemas.ts';
 import type { Summary } from './summary.ts';
 
@@ -12,6 +13,7 @@ export class Tally {
   readonly revokedByParents = new Set<string>();
   /** The files that hold certificates of the CA itself. */
   readonly caFiles = new Set<string>();
+  readonly releases = new Releases();
   /** What is new or known, as `type issuer serial`. A CA's directory has several copies of a certificate. */
   readonly #counted = new Set<string>();
   /** Every revocation, new or not, as `issuer serial`. */
@@ -22,13 +24,14 @@ export class Tally {
   }
 
   count(type: 'certificate' | 'revocation', file: string, result: ImportResult): void {
-    const { outcome, ca, ...example } = result;
+    const { outcome, ca, isHold, ...example } = result;
     const key = `${type} ${ca} ${result.serial}`;
     if (ca !== undefined) this.issuers.add(ca);
     if (outcome === 'imported' || outcome === 'known') {
       if (type === 'revocation') this.#revoked.add(`${ca} ${result.serial}`);
       if (this.#counted.has(key)) return;
       this.#counted.add(key);
+      if (isHold && outcome === 'imported') this.summary.holds++;
     }
     // Every chain file has the CA's own certificates, so skipping them is not worth reporting.
     if (type === 'certificate' && outcome === 'ca-certificate') this.caFiles.add(file);
@@ -37,6 +40,10 @@ export class Tally {
 
   addParentCrl(der: Uint8Array): void {
     for (const { serial } of parseCrl(der).revoked) this.revokedByParents.add(serial);
+  }
+
+  isReleased(ca: string, serial: string, source: HoldSource): boolean {
+    return !this.isRevoked(ca, serial) && this.releases.has(ca, serial, source);
   }
 
   isRevoked(ca: string, serial: string): boolean {

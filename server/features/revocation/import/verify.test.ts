@@ -58,7 +58,7 @@ test('a certificate or a line of an archive is taken only if all of it can be st
   }
 });
 
-test("a CRL is no evidence if it is Akamu's own, postdated or too large for a record", () => {
+test("a CRL is no evidence if it is Akamu's own or postdated, but may have many holds", () => {
   for (const [changes, expected] of [
     [{ number: numberAt(NOW_MS - 1_000) }, /^none/],
     [{ number: numberAt(NOW_MS) }, /Akamu/],
@@ -66,8 +66,7 @@ test("a CRL is no evidence if it is Akamu's own, postdated or too large for a re
     [{ number: numberAt(NOW_MS + DAY_MS + 1_000) }, /^none/],
     [{ thisUpdateMs: NOW_MS + CLOCK_GRACE_MS }, /^none/],
     [{ thisUpdateMs: NOW_MS + CLOCK_GRACE_MS + 1_000 }, /future/],
-    [{ revoked: holds(MAX_HOLDS) }, /^none/],
-    [{ revoked: holds(MAX_HOLDS + 1) }, /holds/],
+    [{ revoked: holds(MAX_HOLDS + 1) }, /^none/],
   ] as const) {
     const parsed = parseAnyCrl(crl(changes));
     assert.match(whyNoEvidence(parsed, crlFacts(parsed), NOW_MS) ?? 'none', expected);
@@ -119,8 +118,8 @@ test('a line of index.txt is applied, or noted for a review, by what is stored',
     [other, stored({ ca: 'b' }), ISSUER, NOW_MS, ['revoked by a', 0]],
     [valid, stored(), undefined, NOW_MS, ['known', 1]],
     [valid, [], ISSUER, NOW_MS, ['unmatched', 1]],
-    [held, stored(), undefined, NOW_MS, ['hold', 1]],
-    [held, stored({ isRevoked: true }), undefined, NOW_MS, ['known', 0]],
+    [held, stored(), undefined, NOW_MS, ['revoked by a', 0]],
+    [held, [], undefined, NOW_MS, ['unmatched', 1]],
   ] as const) {
     await at(nowMs, async () => {
       const { page, notes } = await matchIndex(nodeWith(records), authorities, [line!], issuer);

@@ -120,12 +120,18 @@ export function verifyCrl(authorities: Authorities, der: Uint8Array): VerifiedCr
   });
 }
 
-export function entryItem(crl: VerifiedCrl, entry: DerValue): ImportItem | Unchanged {
+/** A hold is a revocation, unless its serial number is in `released`. */
+export function entryItem(
+  crl: VerifiedCrl,
+  entry: DerValue,
+  released?: ReadonlySet<string>,
+): ImportItem | Unchanged {
   return orInvalid('a CRL entry', () => {
     const { serial, atMs, reason } = readCrlEntry(entry);
     // Akamu's own holds are permanent.
     const isHold = reason === REVOCATION_REASONS.certificateHold && !isFromAkamu(crl);
-    if (isHold || reason === REMOVE_FROM_CRL) return { serial, outcome: 'hold' };
+    if ((isHold && released?.has(serial)) || reason === REMOVE_FROM_CRL)
+      return { serial, outcome: 'released' };
     requireStorable(serial, atMs);
     const known = isRevocationReason(reason) ? reason : REVOCATION_REASONS.unspecified;
     return { ca: crl.ca, serial, revocation: { atMs, reason: known } };
