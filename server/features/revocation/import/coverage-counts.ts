@@ -53,7 +53,7 @@ export function uncoveredText({ ca, uncovered }: IssuerCoverage) {
   return {
     message: `CA "${ca}" has ${pluralize(total, 'imported certificate')} that may have been revoked`,
     details: uncovered.map(({ gap, count, asOfMs }) => {
-      const date = asOfMs === null ? '' : ` (signed ${formatSecond(asOfMs)})`;
+      const date = asOfMs === null ? '' : ` (dated ${formatSecond(asOfMs)})`;
       return `${pluralize(count, 'certificate')}: ${GAP_TEXTS[gap]}${date}`;
     }),
     fix: 'import a fresh CRL from the old CA, or revoke those that you doubt and vouch for the rest. To list them, run',

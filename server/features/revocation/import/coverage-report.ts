@@ -9,7 +9,7 @@ import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
 import { fetchPages } from '../../../cli/search-results.ts';
 import { addCoverage, GAP_TEXTS, uncoveredText } from './coverage-counts.ts';
 import type { Planned } from './dry-run.ts';
-import { crlFacts, isFromAkamu, whyNoEvidence } from './facts.ts';
+import { crlFacts, isFromAkamu, signedByAkamuMs, whyNoEvidence } from './facts.ts';
 import type { Summary } from './summary.ts';
 
 /** Stands for the certificates of an issuer that were not imported. */
@@ -34,7 +34,8 @@ export class CoverageReport {
     if (caveat === undefined) this.#evidence.push({ ca, addedMs, crl: facts });
     // Akamu's own CRL, as after a restore, is not expected to be evidence.
     else if (!isFromAkamu(crl)) this.#caveats.set(ca, `${file} does not count, because ${caveat}`);
-    this.#summary.crlFiles.push({ file, signedMs: crl.thisUpdateMs, ...(caveat && { caveat }) });
+    const signedMs = signedByAkamuMs(crl) ?? crl.thisUpdateMs;
+    this.#summary.crlFiles.push({ file, signedMs, ...(caveat && { caveat }) });
   }
 
   /** Judges the new certificates by the CRLs of this import alone. */

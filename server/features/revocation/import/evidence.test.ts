@@ -151,7 +151,7 @@ test('a CRL covers only its scope, and only while it is fresh', async () => {
     ['-crlexts compromises', 'alice', 'no complete CRL'],
     ['-crlexts delta', 'alice', 'no complete CRL'],
     ['-crlexts base', 'alice', 'a delta CRL is missing'],
-    [`-crl_lastupdate ${inDays(-20)}`, 'alice', 'over 3 days old (signed'],
+    [`-crl_lastupdate ${inDays(-20)}`, 'alice', 'over 3 days old (dated'],
     [`-crl_lastupdate ${inDays(-100)}`, 'alice', 'issued after the CRL'],
     [`-crl_lastupdate ${inDays(20)}`, 'alice', 'its date is in the future'],
   ] as const) {

@@ -40,10 +40,14 @@ export function wasIssuedByAkamu({ order }: JsonObject): boolean {
   return typeof order === 'string' && order !== IMPORTED;
 }
 
-/** Akamu's CRL numbers start with the time of signing, in seconds. */
-export function isFromAkamu({ number, thisUpdateMs, nextUpdateMs = 0 }: AnyCrl): boolean {
+export function isFromAkamu(crl: AnyCrl): boolean {
+  return signedByAkamuMs(crl) !== undefined;
+}
+
+/** Akamu backdates `thisUpdate`, but its CRL numbers start with the time of signing, in seconds. */
+export function signedByAkamuMs({ number, thisUpdateMs, nextUpdateMs = 0 }: AnyCrl) {
   const signedMs = Number(number >> 32n) * 1000;
-  return thisUpdateMs <= signedMs && signedMs <= nextUpdateMs;
+  return thisUpdateMs <= signedMs && signedMs <= nextUpdateMs ? signedMs : undefined;
 }
 
 /** Throws X509Refusal or DerError. */

@@ -14,7 +14,7 @@ import {
 import { gzipSync } from 'node:zlib';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { DAY_MS } from '../../../../core/lib/time.ts';
+import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
@@ -228,6 +228,13 @@ test('a long bundle is read in any encoding, and repeating an import changes not
   );
   assert.equal(certificates, { imported: 0, known: 2 });
   assert.equal(revocations, { imported: 0, known: 3 });
+});
+
+test("Akamu's own CRL is reported with its time of signing, which is after its thisUpdate", async () => {
+  const der = new Uint8Array(await (await fetch(`${node.baseUrl}/ca/crl`)).arrayBuffer());
+  writeFileSync('own.crl', der);
+  const { crlFiles } = JSON.parse(await akamu('cert import own.crl --dry-run --json'));
+  assert.ok(crlFiles[0].signedMs >= parseCrl(der).thisUpdateMs + CLOCK_GRACE_MS - 1_000);
 });
 
 test('a long CRL takes several requests', async () => {

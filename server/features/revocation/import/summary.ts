@@ -123,7 +123,7 @@ function sourceLines({ crlFiles, parentCrls, indexFiles }: Summary): readonly st
     }),
     ...crlFiles.map(({ file, signedMs, caveat }) => {
       const note = caveat === undefined ? '' : `; it covers no certificate, because ${caveat}`;
-      return `read ${file}: signed ${formatSecond(signedMs)}${note}`;
+      return `read ${file}: revocations as of ${formatSecond(signedMs)}${note}`;
     }),
     ...parentCrls.map(({ file, issuer }) => `read ${file}: the CRL of the parent ${issuer}`),
   ];
