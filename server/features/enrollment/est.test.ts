@@ -191,6 +191,25 @@ test('a certificate that cannot renew gets the challenge, so the device can enro
   await node.until('audit the reason', async () => (await audited()).includes('is deactivated'));
 });
 
+test('simpleenroll does not turn a device away while a peer may know its certificate', async () => {
+  const a = await (await withEst(await FileNode.create())).start();
+  const b = await withEst(await a.addPeer());
+  await b.restart();
+  const single = await createKey(a);
+  const device = await new Device(R1.value).enroll(a, single);
+  await akamu(b, 'cert', 'show', device.serial);
+  await b.stop();
+  await device.renew(a);
+  await a.stop();
+  await b.start();
+  const post = (auth = {}) => send(b, 'simpleenroll', { ...device.identity, ...auth }, device.csr);
+  refused(await post(single), 503, /did not respond/);
+  assert.is((await post()).status, 401, 'a new device must still get the challenge');
+  const audited = () => akamu(b, 'audit', 'list', '--type', 'denied', '--json');
+  await b.until('audit the reason', async () => (await audited()).includes('did not respond'));
+  await b.stop();
+});
+
 test('a client whose own chain has a bad signature is served over TLS 1.2', async () => {
   const device = await new Device(R1.value).enroll(node, shared);
   const { raw } = device.certificate!;

@@ -135,12 +135,15 @@ async function enroll(
 
 /**
  * A certificate that cannot renew leaves the first response as it is, because a device that must enroll
- * again may send its new password only after a challenge. Operators get the renewal's reason.
+ * again may send its new password only after a challenge. Operators get the renewal's reason. That
+ * includes a certificate that an unreachable peer may know, since it may as well be a manufacturer's.
  */
 function renewalOr(first: EstResponse, renewal: EstResponse): EstResponse {
   const { status, problem, body, isAuthenticated } = renewal;
   const isUnknown = isAuthenticated === false;
   if (!isUnknown && [200, 429, 503].includes(status)) return renewal;
+  if (status === 503 && first.isUsedUp) return renewal;
+  if (status === 503) return { ...first, problem: 'unauthorized', explanation: body.trim() };
   if (isUnknown || problem === undefined) return first;
   return {
     ...first,
