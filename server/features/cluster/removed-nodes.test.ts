@@ -7,7 +7,7 @@ import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
 import { runExpecting } from '../../cli/testing/command.ts';
 import { distinct } from '../../testing/distinct-host.ts';
-import { fixSuite, skipTime } from '../../testing/fixes.ts';
+import { fixSuite, jumpClock, skipTime } from '../../testing/fixes.ts';
 import { FileNode } from './testing/file-node.ts';
 
 const CODE = 'removed-node-serving';
@@ -167,6 +167,21 @@ test('probes are spaced out, and end with the tombstone TTL, even after a restar
       await expectReported(node);
       await node.restart();
       assert.equal([await reported(node), probes()], [[], count]);
+    },
+  ));
+
+test('a start with a clock that was behind hides no removal', () =>
+  withRemovedUrl(
+    (id, _message, reply) => reply.writeHead(404, { [NODE_ID_HEADER]: id }).end(),
+    async (node, url) => {
+      for (const ms of [-2 * TTL_MS, 2 * TTL_MS]) {
+        await node.stop();
+        jumpClock(ms);
+        await node.start();
+      }
+      await expectReported(node, url);
+      skipTime(PAUSE_MS);
+      assert.equal(await reported(node), [url], 'a later search must keep the removal');
     },
   ));
 

@@ -23,6 +23,8 @@ export class RemovedNodes {
   /** By URL, since when every search has found a node serving there. */
   #sinceMs = new Map<string, number>();
   #dueMs = 0;
+  /** By node ID: when it was removed, or 0 if the audit log does not say. */
+  readonly #removedMs = new Map<string, number>();
 
   /** Returns their URLs. If a search fails, the previous result stands. */
   async findServing(reader: Reader | undefined, config: Config): Promise<readonly string[]> {
@@ -33,7 +35,7 @@ export class RemovedNodes {
 
   async #update(reader: Reader, config: Config): Promise<void> {
     this.#dueMs = Infinity;
-    const urls = await search(reader, config).catch(() => [...this.#sinceMs.keys()]);
+    const urls = await this.#search(reader, config).catch(() => [...this.#sinceMs.keys()]);
     const nowMs = performance.now();
     this.#sinceMs = new Map(urls.map((url) => [url, this.#sinceMs.get(url) ?? nowMs]));
     // After an outage, a node may take an interval to learn of its removal.
@@ -41,18 +43,24 @@ export class RemovedNodes {
     this.#serving = urls.filter((url) => this.#sinceMs.get(url)! < untilMs);
     this.#dueMs = nowMs + PAUSE_MS;
   }
-}
 
-async function search(reader: Reader, config: Config): Promise<readonly string[]> {
-  const records = await recordsWhere(reader, NODE.name);
-  const taken = records.map(memberUrl);
-  const nodes = records.flatMap((record) => descriptorFromRecord(record) ?? []);
-  const former = nodes.filter(({ url }) => !taken.includes(url));
-  if (former.length === 0) return [];
-  const sinceMs = Date.now() - config.gossip!.tombstoneTtlSecs * 1000;
-  const { items } = await findAudit(reader, { ...REMOVALS, sinceMs });
-  const recent = former.filter(({ node }) => items.some(({ event }) => event['node'] === node));
-  const urls = recent.map(({ url }) => url);
-  const { serving } = await findRunningNodes(config, urls);
-  return recent.filter(({ node }) => serving.has(node)).map(({ url }) => url);
+  async #search(reader: Reader, config: Config): Promise<readonly string[]> {
+    const records = await recordsWhere(reader, NODE.name);
+    const taken = records.map(memberUrl);
+    const nodes = records.flatMap((record) => descriptorFromRecord(record) ?? []);
+    const former = nodes.filter(({ url }) => !taken.includes(url));
+    if (former.length === 0) return [];
+    const sinceMs = Date.now() - config.gossip!.tombstoneTtlSecs * 1000;
+    // A search by time ends at a line from a clock that was behind, so the first one has no limit.
+    const isNew = former.some(({ node }) => !this.#removedMs.has(node));
+    const { items } = await findAudit(reader, { ...REMOVALS, sinceMs: isNew ? 0 : sinceMs });
+    for (const { node } of former) {
+      const at = items.find(({ event }) => event['node'] === node)?.event.at;
+      this.#removedMs.set(node, at ? Date.parse(at) : (this.#removedMs.get(node) ?? 0));
+    }
+    const recent = former.filter(({ node }) => this.#removedMs.get(node)! >= sinceMs);
+    const urls = recent.map(({ url }) => url);
+    const { serving } = await findRunningNodes(config, urls);
+    return recent.filter(({ node }) => serving.has(node)).map(({ url }) => url);
+  }
 }
