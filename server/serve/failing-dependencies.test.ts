@@ -49,7 +49,7 @@ interface Outage {
 
 const FAILURES: Record<Protocol, string> = {
   acme: '503 serverInternal Retry-After',
-  ocsp: '503 tryLater',
+  ocsp: '503 tryLater Retry-After',
   est: '503 Retry-After',
   login: '503 Retry-After',
   log: '503 Retry-After',
@@ -103,7 +103,7 @@ const SINGLE_NODE: Record<string, Outage> = {
   },
   'the token is down, and has signed no CRL or OCSP responder': {
     breaks: ['signer', 'earlier signature'],
-    except: { ...NOT_READY, crl: '503 serverInternal', finalize: '200 processing' },
+    except: { ...NOT_READY, finalize: '200 processing' },
     isCold: true,
     holds: /^finalize/,
     run: withoutToken,

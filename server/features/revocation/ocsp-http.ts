@@ -104,6 +104,7 @@ function render(answer: OcspAnswer | OcspFailure, nowMs: number): WebResponse {
   else headers.push(...caching(answer.der, answer.fresh, nowMs));
   // A 503 lets a load balancer try another node. Clients either read the body anyway or retry.
   const status = answer === 'tryLater' || answer === 'internalError' ? 503 : 200;
+  if (status === 503) headers.push(['Retry-After', '1']);
   return { status, headers, body, route: 'ocsp' };
 }
 

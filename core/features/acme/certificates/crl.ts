@@ -34,6 +34,7 @@ import { requestedCa } from './ca-certificates.ts';
 import type { CrlCache } from './crl-cache.ts';
 
 const DOUBTFUL_STATUS_MS = 600_000;
+const UNAVAILABLE = { status: 503, headers: { 'Retry-After': String(ACME_LIMITS.retryAfterSecs) } };
 
 /** By CA, the number of the CRL that a request waits for. */
 const waitingOf = slot((_: Memory) => new Map<string, number>());
@@ -99,13 +100,13 @@ function freshCrl(
   if (tx.memory.waited ? hasOutage(tx.node, ca.id) : isBackingOff(tx.node, ca.id)) {
     const last = lists.lastSigned(ca.id);
     if (last?.der === undefined || wallMs < last.thisUpdateMs || last.nextUpdateMs <= wallMs) {
-      throw problem('serverInternal', 'the CRL cannot be signed right now', { status: 503 });
+      throw problem('serverInternal', 'the CRL cannot be signed right now', UNAVAILABLE);
     }
     tx.mark('the last CRL was served without a signer');
     return { number: last.number, der: last.der };
   }
   if (tx.memory.waited) {
-    throw problem('serverInternal', 'the CRL is not ready yet', { status: 503 });
+    throw problem('serverInternal', 'the CRL is not ready yet', UNAVAILABLE);
   }
   return undefined;
 }
