@@ -212,6 +212,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
         name: 'force',
         doc: 'Remove the node even if it is running, has data that this node waits for, or is needed by the issuance log.',
       },
+      YES,
     ],
     run: lazy(async () => (await import('./cli/node.ts')).removeNode),
   },

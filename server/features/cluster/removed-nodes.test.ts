@@ -103,6 +103,18 @@ test('nodes that have removed each other report that, until they have rejoined',
     await node.until('be healthy', async () => (await node.run('cluster', 'status')).code === 0);
 });
 
+test('node remove asks at a terminal, unless it has --yes', async () => {
+  const { a, b, ids } = await pair();
+  await b.stop();
+  const args = ['node', 'remove', '--force', '--config', a.file, '--', ids.b];
+  const decline = { prompt: async () => 'no' };
+  const removed = async () => JSON.parse((await a.run('cluster', 'status', '--json')).out).removed;
+  await runExpecting(1, args, decline);
+  assert.equal(await removed(), []);
+  await runExpecting(0, args.toSpliced(2, 0, '--yes'), decline);
+  assert.equal(await removed(), [ids.b]);
+});
+
 test('a node that knows of its removal is not reported', async () => {
   const { a, b, ids } = await pair();
   await remove(a, ids.b);

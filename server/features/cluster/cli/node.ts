@@ -11,11 +11,13 @@ import { printable, quote } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
+  EXIT,
+  type ExitCode,
   InvalidConfig,
   type OptionValues,
   textOption,
 } from '../../../cli/command.ts';
-import { findServer, show, warn } from '../../../cli/server-command.ts';
+import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { renderErrors } from '../../../config/error.ts';
 import { loadConfig } from '../../../config/load.ts';
@@ -46,12 +48,15 @@ export async function rotateKey(values: OptionValues, context: Context): Promise
   show(values, context, descriptor, pageOf);
 }
 
-/** Removes a node from the cluster permanently. */
-export async function removeNode(values: OptionValues, context: Context): Promise<void> {
+/** Removes a node from the cluster permanently. It asks only at a terminal. */
+export async function removeNode(values: OptionValues, context: Context): Promise<ExitCode> {
   const config = await findServer(values, context);
   const status = await callRoute(config, 'GET /admin/gossip/status', {}, 'members');
   const given = textOption(values, 'ID')!;
   const node = findNode(status, given);
+  const question = `Permanently remove node ${printable(nodeName(status.names, node))}? Type yes to confirm: `;
+  if (context.prompt && !(await confirm(values, context, question, 'nothing was removed')))
+    return EXIT.failure;
   const force = values.has('force');
   const { successor, endsLog } = await callRoute(config, 'POST /admin/gossip/remove', {
     node,
@@ -63,13 +68,14 @@ export async function removeNode(values: OptionValues, context: Context): Promis
     context.stderr(
       `node ${printable(nodeName(status.names, successor))} now uses its URL, so there is nothing more to do\n`,
     );
-    return;
+    return EXIT.ok;
   }
   const peers = config.gossip?.discovery
     ? ''
     : 'delete its URL from [gossip] peers on the other nodes, run akamu reload\n  on them, and ';
   context.stderr(`next: ${peers}delete the CA files from the removed host\n`);
   context.stderr('if you cannot, that host can join again until you run: akamu cluster rekey\n');
+  return EXIT.ok;
 }
 
 function findNode({ names = {} }: ClusterStatus, nameOrId: string): string {
