@@ -39,7 +39,7 @@ test('every answer from the records names the members that it leaves out', async
     const env = { AKAMU_SERVER: b.url, AKAMU_TOKEN: token };
     const revoke = ['cert', 'revoke', '--name', 'a.test', '--yes'];
     const { code, err } = await runCommand(revoke, { env });
-    assert.is(code, 0, err);
+    assert.is(code, 1, err);
     assert.is(err.split('may be incomplete: a is unreachable').length, 2, err);
   });
 });

@@ -67,11 +67,7 @@ test('a mistyped filter fails an export, but an empty period or a removed CA doe
       );
       rmSync(file);
     }
-    for (const command of [
-      'cert list --ca typo',
-      'cert revoke --ca typo',
-      `cert list ${reversed}`,
-    ]) {
+    for (const command of ['cert list --ca typo', `cert list ${reversed}`]) {
       const { code, err } = await akamu(...command.split(' '));
       assert.is(code, 0);
       assert.match(err, /warning: (unknown CA "typo"|--issued-after is later)/);

@@ -33,7 +33,7 @@ const NO_EXACT_NAME = {
 };
 const LIST_CAS = { fix: 'list the CAs with', command: 'akamu ca show' };
 
-/** Rejects a filter that matches no certificate of any period, unless it names a configured CA. */
+/** Rejects a filter that matches no certificate of any period, unless it names a CA or an account. */
 export async function checkFilters(server: AdminServer, query: Query): Promise<void> {
   if (isReversed(query)) throw new UsageError(REVERSED);
   if (query.exactName !== undefined) {
@@ -44,6 +44,7 @@ export async function checkFilters(server: AdminServer, query: Query): Promise<v
     const value = query[key];
     if (value === undefined || (key === 'ca' && (await isConfigured(server, value)))) continue;
     if (await fetchFirst(server, { [key]: value })) continue;
+    if (key === 'account' && (await isAccount(server, value))) continue;
     const { name } = routeOptions(CERTIFICATE_QUERY, [key])[0]!;
     const advice =
       key === 'ca'
@@ -142,6 +143,11 @@ async function unknownNameError(
 async function isConfigured(server: AdminServer, ca: string): Promise<boolean> {
   const { items } = await callRoute(server, 'GET /admin/ca', {}, 'items');
   return items.some(({ id }) => id === ca);
+}
+
+async function isAccount(server: AdminServer, account: string): Promise<boolean> {
+  const request = callRoute(server, 'GET /admin/accounts/{account}', { account });
+  return (await request.catch(ignoring(400, 403, 404))) !== undefined;
 }
 
 function isReversed({ issuedAfter = '', issuedBefore = '' }: Query): boolean {

@@ -22,11 +22,11 @@ import { fetchFound } from '../../../cli/search-results.ts';
 import { confirm, findServer, note, printError, show } from '../../../cli/server-command.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { fetchLive, queryOf } from '../../certificates/cli/certificates.ts';
-import { checkFilters, warnAboutFilters } from '../../certificates/cli/filters.ts';
+import { checkFilters } from '../../certificates/cli/filters.ts';
 import { accessLines } from '../../certificates/enrollment-text.ts';
 import type { CertificateItem } from '../../certificates/queries/certificates.ts';
 import type { SameKey } from '../../certificates/queries/same-key.ts';
-import { isUnlisted, revokeCertificate } from './revoke.ts';
+import { isUnlisted, reportDryRun, revokeCertificate } from './revoke.ts';
 import { warnOfLostFiles } from './revoke-serial.ts';
 import { warnOfSameKeys } from './same-key.ts';
 import { MAX_REVOKED, PREVIEW, previewSelection, warnOfEnrolled } from './selection.ts';
@@ -74,8 +74,14 @@ export async function revokeCertificates(
       fix: 'use a narrower filter',
     });
   await previewSelection(server, context, query, items);
+  // A typo must not look like a revocation that is already done.
+  if (items.length === 0) await checkFilters(server, query);
+  if (values.has('dry-run')) {
+    const serials = items.map(({ serial }) => serial);
+    reportDryRun(values, context, serials);
+    return EXIT.ok;
+  }
   if (items.length === 0) {
-    await warnAboutFilters(server, query, context);
     context.stderr(`no ${state} certificates match; nothing to revoke\n`);
     if (values.has('json')) show(values, context, { revoked: [], failed: [] }, () => '');
     return EXIT.ok;

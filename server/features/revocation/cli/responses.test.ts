@@ -69,9 +69,9 @@ testCases(test, DEFAULTS, {
     { code: 1, has: /narrower filter/, posts: [] },
   ],
   'no match is explained, and is valid JSON': [
-    'cert revoke --ca b --json',
+    'cert revoke --ca a --json',
     finding(0),
-    { has: /"revoked": ?\[\].*unknown CA "b".*nothing to revoke/, hasNot: /SERIAL/ },
+    { has: /"revoked": ?\[\].*nothing to revoke/, hasNot: /SERIAL/ },
   ],
   'a full preview has each certificate and each failure': [
     BULK,

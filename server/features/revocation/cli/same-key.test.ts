@@ -125,7 +125,7 @@ test('the command works for a hash that starts with a dash', async () => {
       .split(' ')
       .slice(1),
   );
-  assert.equal([code, err], [0, 'no valid certificates match; nothing to revoke\n']);
+  assert.equal([code, err.includes('no certificate matches --key "-aaa')], [1, true], err);
 });
 
 test.run();

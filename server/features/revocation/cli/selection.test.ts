@@ -65,13 +65,46 @@ test('a blank filter or a second name is refused', async () => {
   }
 });
 
-test('an unknown exact name fails with suggestions, but an unknown substring does not', async () => {
+test('an unknown exact name fails with suggestions', async () => {
   for (const command of COMMANDS) {
     const { code, err } = await akamu(`${command} --exact-name`, 'an.test');
     assert.is(code, 1);
     assert.match(err, /no certificate has the name "an.test".*\s+--exact-name ann.test\n/);
   }
-  assert.is((await akamu('cert revoke --yes --name', 'an.test')).code, 0);
+});
+
+test('a filter that matches nothing at all fails, unless its account exists', async () => {
+  for (const [option, value] of [
+    ['--name', 'an.test'],
+    ['--serial', 'abcdef012345'],
+    ['--account', 'unknown'],
+    ['--key', 'a'.repeat(43)],
+    ['--ca', 'typo'],
+  ] as const) {
+    const { code, err } = await akamu(`cert revoke --yes ${option}`, value);
+    assert.equal([code, err.includes(`no certificate matches ${option}`)], [1, true], err);
+  }
+  await new AcmeClient().register(member);
+  const { items } = JSON.parse((await akamu('account list', '--json')).out);
+  assert.is(items.length, 2);
+  for (const { id } of items) {
+    const { code, err } = await akamu('cert revoke --source manual --yes', `--account=${id}`);
+    assert.is(code, 0, err);
+  }
+});
+
+test('a dry run names the certificates, and revokes none', async () => {
+  const plan = async (line: string, value: string) =>
+    JSON.parse((await akamu(`cert revoke --dry-run --yes --json${line}`, value)).out).revoked;
+  const serials = await plan(' --name', 'ann.test');
+  assert.is(serials.length, 2);
+  assert.equal(await plan('', serials[0]), [serials[0]]);
+  assert.equal(await plan(' --name', 'ann.test'), serials);
+  assert.is((await akamu('cert revoke --dry-run', 'ab'.repeat(16))).code, 1);
+  assert.is(
+    (await akamu('cert revoke --dry-run --without-certificate --ca default', 'ab')).code,
+    2,
+  );
 });
 
 test('the preview marks partial matches, and warns of what is narrowly missed', async () => {
