@@ -5,7 +5,7 @@ import { keyChangeUsage } from './features/acme/accounts/external-account.ts';
 import { lags } from './features/cluster/commands.ts';
 import { featureGate } from './gossip/versions/gates.ts';
 import type { Feature } from './gossip/versions/protocol.ts';
-import { type Drift, settingsDrift } from './gossip/versions/settings-drift.ts';
+import { type Drift, reachableDrift } from './gossip/versions/settings-drift.ts';
 import { LIMITS } from './lib/limits.ts';
 import { type Akamu, type Command, type NodeOptions, REGISTRY } from './modules.ts';
 import { Node as Runtime } from './runtime/node.ts';
@@ -38,10 +38,10 @@ export class Node extends Runtime<Akamu, Command> {
     );
   }
 
-  /** The shared settings in which a member differs from this node. */
+  /** The shared settings in which a reachable member differs from this node. */
   get settingsDrift(): readonly Drift[] {
     const { gossip } = this.context;
-    return gossip === undefined ? [] : settingsDrift(gossip.membership);
+    return gossip === undefined ? [] : reachableDrift(gossip.membership, gossip.links);
   }
 
   /** Whether every member supports a feature. */

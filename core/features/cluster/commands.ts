@@ -19,7 +19,7 @@ import type { MembershipView } from '../../gossip/members/membership.ts';
 import { nodeNames } from '../../gossip/members/names.ts';
 import { replacedBy } from '../../gossip/members/replacement.ts';
 import { allGates } from '../../gossip/versions/gates.ts';
-import { settingsDrift } from '../../gossip/versions/settings-drift.ts';
+import { reachableDrift } from '../../gossip/versions/settings-drift.ts';
 import type { Context } from '../../runtime/context.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import { callsOf } from '../acme/forwarding/forwarding.ts';
@@ -91,7 +91,7 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
     ),
     protocol: membership.announcements.own.protocol,
     features: allGates(membership),
-    settingsDrift: settingsDrift(membership),
+    settingsDrift: reachableDrift(membership, cluster.links),
     leases: tx.node.leases!.size,
     redemptions: callsOf(tx.node).size,
   });

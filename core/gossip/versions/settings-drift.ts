@@ -4,6 +4,7 @@
 
 import type { Fingerprints } from '../contract.ts';
 import type { Effects } from '../effects.ts';
+import type { LinksView } from '../links/links.ts';
 import type { MembershipView } from '../members/membership.ts';
 import { supports } from './gates.ts';
 
@@ -14,9 +15,12 @@ export interface Drift {
 }
 
 /** Sorted by setting, and then by node ID. */
-export function settingsDrift(membership: MembershipView): readonly Drift[] {
+export function settingsDrift(
+  membership: MembershipView,
+  peers = membership.peers,
+): readonly Drift[] {
   const { announcements } = membership;
-  const differing = membership.peers
+  const differing = peers
     .filter((node) => supports(membership, node, 'settings-check'))
     .sort()
     .map((node) => {
@@ -32,6 +36,14 @@ export function settingsDrift(membership: MembershipView): readonly Drift[] {
       .filter(({ names }) => names.includes(setting))
       .map(({ node }) => ({ node, url: membership.urlOf(node) })),
   }));
+}
+
+/** Leaves out unreachable members, which may be dead, or may restart with other settings. */
+export function reachableDrift(membership: MembershipView, links: LinksView): readonly Drift[] {
+  return settingsDrift(
+    membership,
+    membership.peers.filter((node) => links.to(node).isUp()),
+  );
 }
 
 /** Logs when the set of differing settings changes. */

@@ -4,6 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { MembershipView } from '../../../core/gossip/members/membership.ts';
 import { PROTOCOL } from '../../../core/gossip/versions/protocol.ts';
+import { settingsDrift } from '../../../core/gossip/versions/settings-drift.ts';
 import { comparedAs } from '../../config/compared-text.ts';
 import type { Config } from '../../config/config.ts';
 import { fingerprints } from '../../config/fingerprints.ts';
@@ -38,7 +39,7 @@ function pair(ours: string, theirs: string) {
     monoMs: () => peer.monoMs,
   });
   const shown = async () => {
-    const drift = await values.describe(membership, configs.A);
+    const drift = await values.describe(membership, configs.A, settingsDrift(membership));
     return drift.flatMap(({ groups }) => groups!.map(({ value }) => value));
   };
   return { peer, shown };

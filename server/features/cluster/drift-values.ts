@@ -6,7 +6,7 @@
 
 import type { Fingerprints } from '../../../core/gossip/contract.ts';
 import type { MembershipView } from '../../../core/gossip/members/membership.ts';
-import { type Drift, settingsDrift } from '../../../core/gossip/versions/settings-drift.ts';
+import type { Drift } from '../../../core/gossip/versions/settings-drift.ts';
 import { ownValue } from '../../../core/lib/json.ts';
 import type { Role } from '../../../core/lib/role.ts';
 import { comparedAs, comparedText } from '../../config/compared-text.ts';
@@ -56,8 +56,12 @@ export class DriftValues {
   }
 
   /** Never rejects: a value that cannot be fetched is null. */
-  async describe(membership: MembershipView, config: Config): Promise<readonly SettingDrift[]> {
-    const drifts = settingsDrift(membership).map((drift) => {
+  async describe(
+    membership: MembershipView,
+    config: Config,
+    found: readonly Drift[],
+  ): Promise<readonly SettingDrift[]> {
+    const drifts = found.map((drift) => {
       const compared = comparedAs(config.schema.keys, drift.setting);
       return { ...drift, compared, groups: groupsOf(membership, drift) };
     });

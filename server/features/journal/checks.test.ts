@@ -8,7 +8,7 @@ import { fixSuite, shell, singleNode } from '../../testing/fixes.ts';
 
 const test = fixSuite();
 
-test('the advice for a deleted journal starts with the case that needs no repair', async () => {
+test('the advice for a deleted journal holds with and without a restore', async () => {
   const node = await (await singleNode()).start();
   await shell(node, 'akamu cert create www.example.com');
   await node.stop();
@@ -18,7 +18,10 @@ test('the advice for a deleted journal starts with the case that needs no repair
   const { health } = (await node.start()).server;
   await health.refresh();
   const { fix } = health.findings.find(({ code }) => code === 'journal-replaced')!;
-  assert.match(fix, /^nothing is lost unless the database was restored/);
+  assert.match(
+    fix,
+    /^after a restore, .* If only the journal was lost, there is nothing to repair/,
+  );
   assert.match(unwritable('ENOENT').fix!, /^if its directory was deleted, restart/);
 });
 
