@@ -2,6 +2,7 @@
 // that would not verify or renew, and policy sections that match no client.
 // Invariant: none of these prevents a start or a reload.
 
+import type { AdminServer } from '../../cli/admin-client.ts';
 import type { Config } from '../../config/config.ts';
 import { DiagnosticLocator } from '../../config/diagnostic-locator.ts';
 import type { ConfigError } from '../../config/error.ts';
@@ -14,6 +15,7 @@ import { accessErrors } from './access-check.ts';
 import { checkCas } from './ca-check.ts';
 import { CheckReport } from './check-report.ts';
 import { checkKeyFiles } from './jwks-check.ts';
+import { syncWarnings } from './unreachable-peers.ts';
 import { unusedSections } from './unused-sections.ts';
 
 /** `config check` fails for those with `blocksClients`, and warns of the others. */
@@ -36,11 +38,15 @@ export async function findBreakage(
 }
 
 /** For a reload: the same once every setting applies, or why a restart or a token would fail. */
-export async function reloadWarnings(loaded: LoadedConfig): Promise<readonly ConfigError[]> {
+export async function reloadWarnings(
+  loaded: LoadedConfig,
+  server: AdminServer,
+): Promise<readonly ConfigError[]> {
   // A user with only a token may be unable to read what the server reads.
   if (accessErrors(loaded, undefined).length > 0) return [];
   const { config, text, file } = loaded;
   const report = new CheckReport({ isStartOnly: true });
+  const unsynced = await syncWarnings(server);
   const nowMs = Date.now();
   const authorities = await checkCas(config, report, nowMs);
   const found = authorities
@@ -49,7 +55,7 @@ export async function reloadWarnings(loaded: LoadedConfig): Promise<readonly Con
   // Only the server can read its systemd credentials.
   const keyFiles = new CheckReport({ hasCredentials: true });
   await checkKeyFiles(config, keyFiles);
-  const all = [...found, ...keyFiles.errors, ...keyFiles.warnings];
+  const all = [...found, ...unsynced, ...keyFiles.errors, ...keyFiles.warnings];
   const locator = new DiagnosticLocator(config.schema, text, file ?? 'the built-in defaults');
   return locator.toErrors(all.map((each) => locator.toDiagnostic(each)));
 }

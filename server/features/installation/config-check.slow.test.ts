@@ -67,7 +67,12 @@ async function checkService(
   const print = (text: string): void => {
     output += text;
   };
-  const context = { print, stderr: print, schema: async () => SCHEMA };
+  const context = {
+    print,
+    stderr: print,
+    schema: async () => SCHEMA,
+    hostProof: async () => undefined,
+  };
   const system = { root, node: '', package: '', run };
   const code = await checkOn(system, new Map([['config', file]]), context).catch(String);
   return `${code} ${output}`.replaceAll(root, '');

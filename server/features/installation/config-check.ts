@@ -13,7 +13,7 @@ import {
   type OptionValues,
   textOption,
 } from '../../cli/command.ts';
-import { warn } from '../../cli/server-command.ts';
+import { localServer, warn } from '../../cli/server-command.ts';
 import type { Config } from '../../config/config.ts';
 import { DiagnosticLocator } from '../../config/diagnostic-locator.ts';
 import { effectiveConfig } from '../../config/effective.ts';
@@ -27,6 +27,7 @@ import { CheckReport } from './check-report.ts';
 import { dataOwner, serviceUser } from './server-user.ts';
 import { InstalledService } from './systemd/installed-service.ts';
 import { type System, thisSystem } from './systemd/system.ts';
+import { syncWarnings } from './unreachable-peers.ts';
 
 type Output = Pick<Context, 'print' | 'stderr' | 'widths'>;
 
@@ -37,7 +38,7 @@ export function checkConfig(values: OptionValues, context: Context): Promise<Exi
 export async function checkOn(
   system: System,
   values: OptionValues,
-  context: Output & Pick<Context, 'schema'>,
+  context: Output & Pick<Context, 'schema' | 'hostProof'>,
 ): Promise<ExitCode> {
   let path = textOption(values, 'config');
   const service = InstalledService.using(path ?? DEFAULT_CONFIG_FILE, system);
@@ -62,6 +63,8 @@ export async function checkOn(
     isStartOnly: values.has('start-only'),
     hasCredentials: service && service.credentials.length > 0,
   });
+  if (!values.has('start-only'))
+    report.warnings.push(...(await syncWarnings(localServer(loaded, context))));
   // Imported lazily: errors in the text can be reported without the certificate code.
   const { checkNamedFiles } = await import('./named-files.ts');
   const server = installed ? serviceUser(installed) : dataOwner(config);

@@ -15,7 +15,7 @@ import {
 import { definitions, WIDTH } from '../../cli/layout.ts';
 import { readRemoteOptions } from '../../cli/remote.ts';
 import { reportFailure } from '../../cli/run.ts';
-import { findServer, show } from '../../cli/server-command.ts';
+import { findServer, localServer, show } from '../../cli/server-command.ts';
 import { type ConfigError, renderErrors } from '../../config/error.ts';
 import { loadConfig } from '../../config/load.ts';
 import { withCaId } from '../../config/reload.ts';
@@ -58,7 +58,8 @@ async function breakageOnThisHost(
 ): Promise<readonly ConfigError[]> {
   if (readRemoteOptions(values, context.env).url !== undefined) return [];
   const loaded = loadConfig(await context.schema(), textOption(values, 'config'), 'database');
-  return loaded.ok ? (await import('./breakage.ts')).reloadWarnings(loaded) : [];
+  if (!loaded.ok) return [];
+  return (await import('./breakage.ts')).reloadWarnings(loaded, localServer(loaded, context));
 }
 
 function refuse(errors: readonly ConfigError[], values: OptionValues, context: Context): ExitCode {
