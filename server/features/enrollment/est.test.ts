@@ -199,10 +199,11 @@ test('simpleenroll does not turn a device away while a peer may know its certifi
   const device = await new Device(R1.value).enroll(a, single);
   await akamu(b, 'cert', 'show', device.serial);
   await b.stop();
-  await device.renew(a);
+  const renewed = await new Device(R1.value).enroll(a, single, device.identity);
   await a.stop();
   await b.start();
-  const post = (auth = {}) => send(b, 'simpleenroll', { ...device.identity, ...auth }, device.csr);
+  const { csr } = new Device(R1.value);
+  const post = (auth = {}) => send(b, 'simpleenroll', { ...renewed.identity, ...auth }, csr);
   refused(await post(single), 503, /did not respond/);
   assert.is((await post()).status, 401, 'a new device must still get the challenge');
   const audited = () => akamu(b, 'audit', 'list', '--type', 'denied', '--json');

@@ -30,7 +30,8 @@ test('settings are compared only with a reachable peer', async () => {
   const expectFinding = (code: string, isDrifting: boolean) =>
     a.until(`report ${code}`, async () => {
       const { out } = await a.run('status', '--json');
-      const hasMetric = /^akamu_gossip_peer_setting_differs\{/m.test(a.server.metrics.render());
+      const metrics = await (await fetch(`${a.url}/metrics`)).text();
+      const hasMetric = /^akamu_gossip_peer_setting_differs\{/m.test(metrics);
       const reports = [out.includes('"settings-differ"'), hasMetric];
       return out.includes(`"${code}"`) && reports.every((each) => each === isDrifting);
     });
