@@ -19,14 +19,22 @@ import {
   UsageError,
 } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
-import { confirm, findServer, note, printError, show } from '../../../cli/server-command.ts';
+import {
+  confirm,
+  findServer,
+  note,
+  printError,
+  report,
+  show,
+} from '../../../cli/server-command.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { fetchLive, queryOf } from '../../certificates/cli/certificates.ts';
 import { checkFilters } from '../../certificates/cli/filters.ts';
+import { certificateNamedBy } from '../../certificates/cli/serial.ts';
 import { accessLines } from '../../certificates/enrollment-text.ts';
 import type { CertificateItem } from '../../certificates/queries/certificates.ts';
 import type { SameKey } from '../../certificates/queries/same-key.ts';
-import { isUnlisted, reportDryRun, revokeCertificate } from './revoke.ts';
+import { isUnlisted, revokeCertificate } from './revoke.ts';
 import { warnOfLostFiles } from './revoke-serial.ts';
 import { warnOfSameKeys } from './same-key.ts';
 import { MAX_REVOKED, PREVIEW, previewSelection, warnOfEnrolled } from './selection.ts';
@@ -46,6 +54,7 @@ export async function revokeCertificates(
   const hasFilter = Object.values(filters).some((value) => value !== undefined);
   if (values.has('SERIAL')) {
     if (hasFilter) throw new UsageError('give either a serial number or filters, not both');
+    if (values.has('dry-run')) return previewOne(values, context);
     await revokeCertificate(values, context);
     return EXIT.ok;
   }
@@ -76,11 +85,7 @@ export async function revokeCertificates(
   await previewSelection(server, context, query, items);
   // A typo must not look like a revocation that is already done.
   if (items.length === 0) await checkFilters(server, query);
-  if (values.has('dry-run')) {
-    const serials = items.map(({ serial }) => serial);
-    reportDryRun(values, context, serials);
-    return EXIT.ok;
-  }
+  if (values.has('dry-run')) return reportDryRun(values, context, items);
   if (items.length === 0) {
     context.stderr(`no ${state} certificates match; nothing to revoke\n`);
     if (values.has('json')) show(values, context, { revoked: [], failed: [] }, () => '');
@@ -93,6 +98,21 @@ export async function revokeCertificates(
     command: 'akamu account deactivate ID',
   });
   return (await revokeFound(server, values, context, items, reason)) ? EXIT.ok : EXIT.failure;
+}
+
+async function previewOne(values: OptionValues, context: Context): Promise<ExitCode> {
+  if (values.has('without-certificate'))
+    throw new UsageError('--without-certificate has no dry run');
+  const server = await findServer(values, context);
+  const { stored } = await certificateNamedBy(server, textOption(values, 'SERIAL')!, context);
+  await previewSelection(server, context, {}, [stored]);
+  return reportDryRun(values, context, stored.state === 'revoked' ? [] : [stored]);
+}
+
+function reportDryRun(values: OptionValues, context: Context, items: readonly CertificateItem[]) {
+  const result = { dryRun: true, revoked: items.map(({ serial }) => serial), failed: [] };
+  report(values, context, result, () => `would revoke ${pluralize(items.length, 'certificate')}`);
+  return EXIT.ok;
 }
 
 async function revokeFound(

@@ -11,12 +11,11 @@ export async function ensureStored(
   server: AdminServer,
   file: string,
   reason: number,
-  dryRun = false,
 ): Promise<string> {
   const { pem, serial, stored } = await lookUpFile(server, file);
   // Only an administrator may import, but other roles may revoke a stored certificate.
   if (stored !== undefined) return stored.serial;
-  const input = { certificates: [pem], ...(dryRun && { dryRun }) };
+  const input = { certificates: [pem] };
   const { results } = await callRoute(server, 'POST /admin/import/certs', input, 'results');
   const { outcome, detail, ca } = results[0]!;
   if (outcome === 'imported' || outcome === 'known') return serial!;
