@@ -182,7 +182,7 @@ test('probes are spaced out, and end with the tombstone TTL, even after a restar
     },
   ));
 
-test('a start with a clock that was behind hides no removal', () =>
+test('an audit line from a clock that was behind hides no removal', () =>
   withRemovedUrl(
     (id, _message, reply) => reply.writeHead(404, { [NODE_ID_HEADER]: id }).end(),
     async (node, url) => {
@@ -190,6 +190,7 @@ test('a start with a clock that was behind hides no removal', () =>
         await node.stop();
         jumpClock(ms);
         await node.start();
+        await runExpecting(0, ['eab', 'create', '--config', node.file]);
       }
       await expectReported(node, url);
       skipTime(PAUSE_MS);
