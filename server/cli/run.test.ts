@@ -222,9 +222,13 @@ test('warnings are shown, as text and as data, and change neither exit code nor 
 test('init writes a config that serve accepts, readable only by its owner', async () => {
   const outcome = await akamu(['init']);
   assert.is(outcome.code, 0);
-  assert.is(outcome.err, 'wrote akamu.toml\nnext: edit it, then run: akamu config check\n');
+  assert.match(
+    outcome.err,
+    /^wrote akamu.toml\nnext: .* akamu config check\n.* akamu ca create\n$/,
+  );
   assert.is(readFileSync('akamu.toml', 'utf8'), exampleConfig(SCHEMA));
   assert.is(statSync('akamu.toml').mode & 0o777, 0o600);
+  assert.is((await akamu(['ca', 'create'])).code, 0);
   assert.is((await akamu(['config', 'check'])).err, 'akamu.toml: no errors\n');
 });
 

@@ -47,8 +47,8 @@ test("another node is started in the directory with its data, preferably the fil
   assert.match(await advice(), `start the node${serveIn(`'${root}/my ca'`)}`);
 });
 
-test('if its data is in neither, the command has no directory, and the advice says why', async () => {
-  assert.match(await advice(), `creates a new CA${serveIn('DIR')}`);
+test('if its data is in neither, the command has no directory, and the advice names ca create', async () => {
+  assert.match(await advice(), `akamu ca create${serveIn('DIR')}`);
 });
 
 test('the CA alone shows the directory, unless its path is absolute', async () => {

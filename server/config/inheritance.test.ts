@@ -369,8 +369,6 @@ test("an invitation copies the cluster's settings, and none that describe the fi
   const ofNewNode = {
     listen_addr: '127.0.0.2:8443',
     'admin.listen_addr': '127.0.0.2:8081',
-    'ca.0.existing': true,
-    'ca.1.existing': true,
     'ca.0.key_file': 'data/ca/lab/key.pem',
     'ca.0.cert_file': 'data/ca/lab/cert.pem',
     'ca.1.key_file': 'data/ca/key.pem',

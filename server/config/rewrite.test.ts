@@ -26,10 +26,9 @@ function fileWith(content: string | Buffer): string {
 }
 
 /** Returns what the operator is told. */
-function add(file: string, changes = [CHANGE], caIds: string[] = []): string {
+function add(file: string, changes = [CHANGE]): string {
   const lines: string[] = [];
-  const cas = caIds.map((id) => ({ id }));
-  addSettings({ file, text: readTextFile(file), changes, report: (line) => lines.push(line) }, cas);
+  addSettings({ file, text: readTextFile(file), changes, report: (line) => lines.push(line) });
   return lines.join('\n');
 }
 
@@ -39,20 +38,6 @@ test('a file that can be edited in place gets no copy', () => {
   assert.equal(filesIn(dirname(file)), {
     'akamu.toml': '# Ask Jane.\n[gossip]\ndiscovery = true\n',
   });
-});
-
-test('the report names the CA only if there are several', () => {
-  const mark = (index: number): Change => [['ca', index, 'existing'], true];
-  const lines = (ids: string[], ...changes: Change[]) =>
-    add(fileWith('[[ca]]\n'.repeat(ids.length)), changes, ids)
-      .split('\n  ')
-      .slice(1);
-  assert.equal(lines(['web'], mark(0)), ['[[ca]] existing = true']);
-  assert.equal(lines(['default', 'web', 'lab'], mark(0), mark(2), CHANGE), [
-    '[[ca]] existing = true (CA "default")',
-    '[[ca]] existing = true (CA "lab")',
-    '[gossip] discovery = true',
-  ]);
 });
 
 test('without changes, nothing is written or said', () => {

@@ -28,7 +28,7 @@ export function writePackageFiles() {
   writeIfChanged('dist/server/version.txt', currentVersion());
   writeIfChanged('dist/.npmignore', PACKING_RULES);
   // npm does this only when it installs a package, and a tarball may be unpacked without npm.
-  if (!(statSync(COMMAND).mode & 0o100)) chmodSync(COMMAND, 0o755);
+  if (existsSync(COMMAND) && !(statSync(COMMAND).mode & 0o100)) chmodSync(COMMAND, 0o755);
 }
 
 /** With the commit, if it is known. */

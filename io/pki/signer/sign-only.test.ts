@@ -40,7 +40,7 @@ async function start() {
     { mustExist: false },
   );
   try {
-    const { authorities } = await openAuthorities(config, store, log, async () => false);
+    const { authorities } = await openAuthorities(config, store, log);
     const secret = await openSecret(config, store, authorities, log);
     await secret.remember(store, log);
     return { secret, serials: serialFingerprints(authorities) };
@@ -72,7 +72,7 @@ function suite(): void {
 
   test('a key that other tools generated starts a CA only on request', async () => {
     configure(token.signOnlyUri('issuing'));
-    assert.throws(createCas, /akamu ca token --new-ca/);
+    assert.match((await runCommand(['ca', 'create'])).err, 'akamu ca token --new-ca');
     assert.is((await runCommand(['ca', 'token', '--new-ca'])).code, 0);
     assert.match((await runCommand(['ca', 'token', '--new-ca'])).err, 'already has');
   });
@@ -94,8 +94,8 @@ function suite(): void {
     assert.match(await failure(start()), 'does not generate a cluster secret');
     assert.match((await runCommand(['config', 'check'])).err, `${SECRET} is missing`);
     configure(token.signOnlyUri('issuing'), `cert_file = "lost/cert.pem"\n${gossip}`);
-    assert.match(await failure(start()), 'does not create CA');
-    assert.match((await runCommand(['ca', 'token', '--new-ca'])).err, 'does not create CA');
+    assert.match(await failure(start()), 'cert.pem is missing');
+    assert.match((await runCommand(['ca', 'token', '--new-ca'])).err, 'must not get a new root');
   });
 
   test('serial numbers stay the same on another node, and after a rekey', async () => {
@@ -125,6 +125,7 @@ function suite(): void {
     const [file, uri] = ['data/ca/key.pem', token.signOnlyUri('moved')];
     const move = () => runCommand(['ca', 'token', '--import', file]);
     configure(file);
+    createCas();
     const { serials } = await start();
     token.put('moved', file);
     configure(uri);

@@ -34,7 +34,8 @@ export function configAt(file: string = 'akamu.toml'): Config {
 /** Creates those of these CAs that have no files. Default: all in the working directory's config file. */
 export function createCas(config: Config = configAt(), cas: Config['ca'] = config.ca): void {
   const context = { nowMs: Date.now(), random: randomBytes };
-  for (const { id } of defaultFirst(cas).filter(isAbsent)) createCa(newCaConfig(config, id), context);
+  for (const { id } of defaultFirst(cas).filter(isAbsent))
+    createCa(newCaConfig(config, id), context);
 }
 
 /** Every file below a directory, with its content. */

@@ -74,9 +74,7 @@ test('everything but the key password comes back, with its modes', async () => {
   assert.is(code, 0, err);
   assert.match(err, 'restoring: 100%\r\x1b[Kwarning: 203.0.113.77 is not an address of this host');
   const restored = filesIn('.');
-  const marked = files['akamu.toml']!.replace('[[ca]]\n', '$&existing = true\n');
-  for (const [path, content] of Object.entries({ ...files, 'akamu.toml': marked }))
-    assert.is(restored[path], content, path);
+  for (const [path, content] of Object.entries(files)) assert.is(restored[path], content, path);
   assert.equal(
     ['akamu.toml', 'secrets'].map((path) => statSync(path).mode & 0o7777),
     [0o640, 0o3710],

@@ -28,7 +28,8 @@ export function awaitsClusterData({ gossip }: Config, metadata: Metadata): boole
 
 /** Whether this host has neither a certificate nor a key file of the CA. */
 export function isAbsent({ keyFile, certFile }: Ca): boolean {
-  return !existsSync(keyFile) && readCertFile('cert_file', certFile) === undefined;
+  // Reading reports a directory that this user cannot enter.
+  return ![keyFile, certFile].some(existsSync) && !readCertFile('cert_file', certFile);
 }
 
 export function missingCa({ id, certFile }: Ca): CaError {

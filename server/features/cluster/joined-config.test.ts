@@ -88,7 +88,6 @@ test('a node with nothing but defaults has little to transfer', () => {
       'peers',
       'existing_cluster',
       'listen_addr',
-      'existing',
       'key_file',
       'cert_file',
     ],

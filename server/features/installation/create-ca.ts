@@ -110,5 +110,8 @@ async function hasIssued({ database }: Config, ca: string): Promise<boolean> {
 /** The new CA's root, and whether it has a CRL. This needs no key, which may be out of reach. */
 function readRoot(ca: AuthorityConfig): { readonly sha256: string; readonly hasCrl: boolean } {
   const { parents, crls = [] } = previewFiles(ca, 'locked', Date.now())!;
-  return { sha256: fingerprint(toPem('CERTIFICATE', parents.at(-1)!.der)), hasCrl: crls.length > 0 };
+  return {
+    sha256: fingerprint(toPem('CERTIFICATE', parents.at(-1)!.der)),
+    hasCrl: crls.length > 0,
+  };
 }

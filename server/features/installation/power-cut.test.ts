@@ -11,6 +11,8 @@ import { unsyncedAfter, withDisk } from '../../../io/testing/unsynced.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, createCas, enter, put } from '../../cli/testing/node-directory.ts';
 import { openStore } from '../../node/store.ts';
+import { caPaths } from '../ca/authority/config.ts';
+import { loadIfPresent } from '../ca/authority/files/open.ts';
 import { PENDING_EXPORTS_NAME } from '../ca/key-export.ts';
 
 const before = process.cwd();
@@ -83,7 +85,7 @@ test('a CA key that the operator has just put in place is synced before it is us
   createCas();
   const unsynced = await unsyncedAfter('.', () => {
     put({ 'data/ca/key.pem': `${readFileSync('data/ca/key.pem', 'utf8')}\n` });
-    createCas();
+    loadIfPresent(caPaths(configAt().ca[0]!), Date.now());
   });
   assert.equal(unsynced, []);
 });

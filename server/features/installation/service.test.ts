@@ -474,19 +474,7 @@ test('the service is given a copied password, and one that 0.9 installed keeps i
   }
 });
 
-test('a CA is marked as existing once it has its certificate', async () => {
-  const marks = () => configAt(`${root}/etc/akamu/akamu.toml`).ca.map(({ existing }) => existing);
-  const sections = `${ca('a', 'pw') + ca('b', 'pw') + ca('c', 'pw')}existing = false\n`;
-  put({ 'akamu.toml': listeners + sections, pw: 'secret', 'a.crt': '', 'c.crt': '' });
-  assert.match(await install(), '[[ca]] existing = true (CA "a")');
-  assert.equal(marks(), [true, undefined, false]);
-  // As on an upgrade.
-  put({ [`${root}/var/lib/akamu/b.crt`]: '' });
-  await install();
-  assert.equal(marks(), [true, true, false]);
-});
-
-test('an installation can be repeated from the same file, and keeps the mark', async () => {
+test('an installation can be repeated from the same file', async () => {
   const state = `${root}/var/lib/akamu`;
   const text = `${listeners}[[ca]]\nkey_file = "${state}/key.pem"\ncert_file = "${state}/cert.pem"\n`;
   rmSync('data', { recursive: true });
@@ -496,9 +484,7 @@ test('an installation can be repeated from the same file, and keeps the mark', a
   });
   await install();
   renameSync('akamu.toml.installed', 'akamu.toml');
-  rmSync(`${state}/cert.pem`);
   assert.match(await install(), 'next: systemctl');
-  assert.is(configAt(`${root}/etc/akamu/akamu.toml`).ca[0]!.existing, true);
 });
 
 test('a config file that cannot be edited in place is kept beside the installed one', async () => {

@@ -14,7 +14,13 @@ import { thisMachine } from '../../host/machine.ts';
 import { isAbsent, missingCa } from '../ca/existing.ts';
 import { installService } from './systemd/service.ts';
 import { startWithBackups } from './systemd/start.ts';
-import { hasSystemd, type System, servicePaths, thisSystem } from './systemd/system.ts';
+import {
+  hasSystemd,
+  isCredential,
+  type System,
+  servicePaths,
+  thisSystem,
+} from './systemd/system.ts';
 
 export async function installAsService(values: OptionValues, context: Context): Promise<void> {
   if (process.platform !== 'linux') throw new OperatorError('this needs Linux with systemd');
@@ -58,7 +64,8 @@ export async function installOn(
     report(`set ${source.env} for the service with: systemctl edit akamu`);
     if (path[0] === 'database') report('and for its backups with: systemctl edit akamu-backup');
   }
-  const missing = requireConfig(loaded.config.schema, paths.config, 'none').config.ca.find(isAbsent);
+  const { ca } = requireConfig(loaded.config.schema, paths.config, 'none').config;
+  const missing = ca.find((each) => !isCredential(each.certFile) && isAbsent(each));
   if (missing !== undefined && values.has('now')) throw missingCa(missing);
   if (missing !== undefined) warn(context, explainError(missingCa(missing)));
   if (values.has('now')) return startWithBackups(system, context);

@@ -36,7 +36,7 @@ import { SECRET } from './testing/pki.ts';
 const NOW_MS = Date.UTC(2026, 8, 1);
 let seed = 1;
 const random = (length: number): Uint8Array => new Uint8Array(length).fill(seed++ % 251);
-const caContext = { nowMs: NOW_MS, random, lockWaitMs: 60 };
+const caContext = { nowMs: NOW_MS, random };
 
 function configure(
   changes: Partial<AuthorityConfig> = {},
@@ -337,15 +337,15 @@ test('a pending certificate for another key is not used', () => {
   refuses(config, /is missing/);
 });
 
-test('a start that was interrupted earlier leaves its lock, and the message helps', () => {
+test('a creation that was interrupted leaves its lock, and the message helps', () => {
   const config = stored({});
   writeFileSync(pendingPath(config.keyFile), key.toPem());
-  refuses(config, /ca-key\.pem\.new exists: another process .* delete .* and start again/);
+  refuses(config, /ca-key\.pem\.new exists: another process .* delete .* and try again/);
   rmSync(pendingPath(config.keyFile));
   assert.ok(openCa(config, caContext).chainPem.length > 0);
 });
 
-test('a root key that an interrupted start left gets its certificate', () => {
+test('a root key that an interrupted creation left gets its certificate', () => {
   const config = stored({ rootKey: otherKey.toPem() });
   const ca = openCa(config, caContext);
   const publicKey = new X509Certificate(ca.rootPem!).publicKey.export({

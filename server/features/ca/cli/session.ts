@@ -47,7 +47,6 @@ import { saveCertificates, saveKey } from '../authority/files/save.ts';
 import { crlsInPem, MAX_PARENT_CRL_BYTES, TOO_LARGE } from '../authority/history/crl-files.ts';
 import { generationOnDisk, latestGeneration } from '../authority/history/key-history.ts';
 import { waitingText } from '../checks.ts';
-import { missingCa } from '../existing.ts';
 import { readHeldRoots } from '../held-roots.ts';
 import { hostSecret } from '../host-key.ts';
 import { weakerProtection } from '../key-protection.ts';
@@ -116,7 +115,9 @@ export async function selectCa(values: OptionValues, context: Context): Promise<
 export async function openSession(command: CaCommand): Promise<CaSession> {
   const { config, ca, caContext } = command;
   const files = loadIfPresent(caPaths(ca), caContext.nowMs);
-  if (files === undefined) throw missingCa(ca);
+  if (files === undefined) {
+    throw new CaError({ problem: `no CA found in ${ca.certFile}`, ...config.startAdvice });
+  }
   const running = await fetchDatabase(command);
   const secret = hostSecret(config) ?? firstSecret(files.issuer.key);
   if (running === undefined) {

@@ -278,7 +278,7 @@ test('an invitation that cannot be created changes nothing', async () => {
   newHost({ short: 'secret\n' });
   await refused(invite(), 'akamu init --cluster');
   put({ 'akamu.toml': '[log]\n' });
-  await refused(invite(), 'start this node once');
+  await refused(invite(), 'akamu ca create');
   createCas();
   for (const time of ['0m', '8d', 'soon']) await refused(invite('--valid-for', time), '1m and 7d');
   await refused(invite('--passphrase-file', 'short'), 'passphrase in short is too short');

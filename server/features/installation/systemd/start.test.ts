@@ -35,6 +35,7 @@ const TIMER = 'etc/systemd/system/akamu-backup.timer';
 const PASSPHRASE = 'etc/akamu-backup-passphrase';
 const EARLIER = 'var/backups/akamu/akamu-2020-01-01T000000Z.backup';
 const LAST_BACKUP = 'var/lib/akamu/data/ca/last-backup';
+const CERTIFICATE = 'var/lib/akamu/data/ca/cert.pem';
 const ROOT_KEY = 'var/lib/akamu/data/ca/root-key.pem';
 
 const before = process.cwd();
@@ -61,6 +62,7 @@ test.before.each(async () => {
     'run/systemd/system/.keep': '',
     'etc/akamu/akamu.toml': `[admin]\nlisten_addr = "127.0.0.1:${port}"\n`,
     [ROOT_KEY]: 'root key',
+    [CERTIFICATE]: 'certificate',
   });
 });
 test.after.each(() => {
@@ -219,12 +221,11 @@ test('a node that is cut off is backed up, but is not called ready', async () =>
   assert.match(output, 'the service is running\nwarning: this node cannot issue');
 });
 
-test('the CA that the first start creates is marked as existing', async () => {
-  server.on('request', () => put({ [`${root}/var/lib/akamu/data/ca/cert.pem`]: '' }));
-  await install({ options: [] });
-  assert.not.match(read('etc/akamu/akamu.toml'), 'existing');
-  await install();
-  assert.match(read('etc/akamu/akamu.toml'), '[[ca]]\nexisting = true\n');
+test('without a CA, nothing is started, and the output names the command that creates one', async () => {
+  rmSync(CERTIFICATE);
+  assert.match((await install({ options: [] })).output, /akamu ca create\nnext: systemctl/);
+  assert.match((await install()).error, 'akamu ca create');
+  assert.equal(steps, []);
 });
 
 test('it warns of a passphrase that other users can read', async () => {
