@@ -71,26 +71,23 @@ export async function fetchJoinConfig(
       );
       return { url, ownAddress, settings };
     }
-    if (await isNode(client, url)) return { url, ownAddress, settings: undefined };
+    const known = await post(KNOWN_PATH, new Uint8Array());
+    if (known.status === 405) return { url, ownAddress, settings: undefined };
     throw new OperatorError(withContext(url, NO_NODE));
   } finally {
     client.close();
   }
 }
 
-/** One of these gossip URLs at which a node responds. */
+/** One of these gossip URLs at which a node responds, which it does by refusing an empty request. */
 export async function findRunningNode(urls: readonly string[]): Promise<string | undefined> {
   const client = new PeerClient(hostTls);
-  const responds = await Promise.all(urls.map((url) => isNode(client, url)));
+  const request = { ...GOSSIP_PATHS.settings, headers: {}, body: new Uint8Array() };
+  const refusals = await Promise.all(
+    urls.map((url) => client.post({ ...request, url }).then(refusalIn, () => undefined)),
+  );
   client.close();
-  return urls.find((_, index) => responds[index]);
-}
-
-async function isNode(client: PeerClient, url: string): Promise<boolean> {
-  const { maxBytes, timeoutMs } = GOSSIP_PATHS.fast;
-  const request = { url, path: KNOWN_PATH, headers: {}, body: new Uint8Array() };
-  const response = await client.post({ ...request, timeoutMs, maxBytes }).catch(() => undefined);
-  return response?.status === 405;
+  return urls.find((_, index) => refusals[index] !== undefined);
 }
 
 /** Explains an error response. Undefined if it did not clearly come from an Akamu node. */

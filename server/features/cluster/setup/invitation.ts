@@ -7,7 +7,6 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { stringify } from 'smol-toml';
 import { readFileBytes } from '../../../../io/files/operator-file.ts';
-import { OperatorError } from '../../../../io/operator-error.ts';
 import { certificatesOnly } from '../../../../io/pki/credentials.ts';
 import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import { parseTable, setAt } from '../../../config/edit.ts';
