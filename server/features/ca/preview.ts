@@ -27,7 +27,7 @@ import type { CaConfig } from './settings/cas.ts';
 
 /** Undefined if the CA has no files. Throws CaError. */
 export function previewFiles(
-  ca: AuthorityConfig,
+  ca: AuthorityConfig | CaConfig,
   key: Signer | 'locked' | undefined,
   nowMs: number,
 ): CaFiles | undefined {

@@ -3,19 +3,27 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { OperatorError } from '../../../io/operator-error.ts';
-import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Config } from '../../config/config.ts';
 import type { FileCheck, FileSetting } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { isAlone } from '../../config/node/gossip.ts';
 import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
+import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { loadCosigner } from './cosigners.ts';
 import { readLogKey } from './key-file.ts';
 import { LOG_KEY_NAME, logKeyFile } from './settings.ts';
 import { votesFile } from './vote-file.ts';
 
+/** In a cluster, only the first start on the host that has the root key may. The others copy the file. */
+export function mayCreateLogKey(config: Config): boolean {
+  const { gossip, ca } = config;
+  const isFirstStart = !gossip?.existingCluster && !existsSync(clusterSecretFile(config));
+  const isOrigin = ca.every((each) => existsSync(each.rootKeyFile) || !existsSync(each.certFile));
+  return isAlone(gossip) || (isFirstStart && isOrigin);
+}
+
 export function logChecks({ config }: LoadedConfig): FileCheck[] {
-  const { mtc, gossip, ca } = config;
+  const { mtc, gossip } = config;
   if (!mtc.enabled) return [];
   const file = logKeyFile(config);
   const settings: FileCheck['settings'] = [
@@ -23,10 +31,7 @@ export function logChecks({ config }: LoadedConfig): FileCheck[] {
     [['mtc', 'enabled'], file],
   ];
   const run = (): readonly ChainWarning[] => {
-    const isFirst = ca.every(
-      ({ keyFile, certFile }) => !existsSync(isTokenUri(keyFile) ? certFile : keyFile),
-    );
-    if (readLogKey(file) !== undefined || isFirst || isAlone(gossip)) return [];
+    if (readLogKey(file) !== undefined || mayCreateLogKey(config)) return [];
     const fix = 'copy it from another node, or create it on a running node with: akamu log create';
     const message = `the issuance log key is missing: ${file}`;
     if (gossip?.existingCluster) throw new OperatorError({ problem: message, fix });

@@ -14,12 +14,12 @@ import {
   verifyCertificate,
 } from '../../../tools/interop/log-verifier/mtc-certificate.ts';
 import { until } from '../../../tools/rig/until.ts';
+import { put } from '../../cli/testing/node-directory.ts';
 import type { Config } from '../../config/config.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { readConfig } from '../../testing/config.ts';
 import { BASE_URL, Member } from '../../testing/member.ts';
 import { buildPolicy } from '../acme/policy.ts';
-import type { Authorities } from '../ca/issuers.ts';
 import { auditLog, type VerifiedTile } from './auditor/audit.ts';
 import type { LogSource } from './auditor/source.ts';
 import { readLogAuthority } from './authority-certificate.ts';
@@ -45,28 +45,30 @@ test.before.each((context) => {
   };
 });
 
-function authorities(created?: string): Authorities {
-  return new Map([['default', { created }]]) as unknown as Authorities;
-}
-
 test('a node in a cluster that has already issued does not generate its own log key', async ({
   config,
   folder,
 }) => {
   const peers = '[gossip]\npeers = ["http://127.0.0.2:8081"]\n';
-  assert.throws(
-    () => requireLogKey(config(peers), authorities()),
-    /missing; copy it from another node/,
-  );
-  requireLogKey(config(peers), authorities('a new root'));
-  requireLogKey(config(), authorities());
+  const refuses = (more: string) =>
+    assert.throws(() => requireLogKey(config(more)), /missing; copy it from another node/);
+  const add = (name: string) => put({ [join(folder, 'ca', name)]: '' });
+  add('cert.pem');
+  refuses(peers);
+  // The host on which the CA was created, before its first start and after it.
+  add('root-key.pem');
+  requireLogKey(config(peers));
+  refuses(`${peers}existing_cluster = true\n`);
+  add('cluster-secret.pem');
+  refuses(peers);
+  requireLogKey(config());
   assert.is(
     openNodeLog(config(), new Map(), () => undefined, QUIET),
     undefined,
   );
   assert.ok(bootstrapLog(config(), 'n0', QUIET));
   // With a copy of the key, both nodes share one log.
-  requireLogKey(config(peers), authorities());
+  requireLogKey(config(peers));
   assert.not(bootstrapLog(config(peers), 'n0', QUIET));
   const both = [config(), config(peers)].map((each) => {
     return openNodeLog(each, new Map(), () => undefined, QUIET)!;
@@ -75,7 +77,7 @@ test('a node in a cluster that has already issued does not generate its own log 
   assert.is(both[1]!.view().anchorPem, both[0]!.view().anchorPem);
   const file = join(folder, 'ca', 'log-key.pem');
   writeFileSync(file, readFileSync(file, 'utf8').replace('Founder: n0\n', ''));
-  assert.throws(() => requireLogKey(config(), authorities()), /is missing its Founder line/);
+  assert.throws(() => requireLogKey(config()), /is missing its Founder line/);
   for (const each of both) each.close();
 });
 

@@ -12,14 +12,13 @@ import { OperatorError } from '../../../io/operator-error.ts';
 import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
-import { isAlone } from '../../config/node/gossip.ts';
 import { successorAddresses } from '../ca/addresses.ts';
 import { fingerprint } from '../ca/authorities.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
-import type { Authorities } from '../ca/issuers.ts';
 import { plainConfig } from '../ca/plain-config.ts';
 import { type CosignerStatus, Cosigners } from './cosigners.ts';
 import { LOG_PATH, type LogView } from './endpoints.ts';
+import { mayCreateLogKey } from './files.ts';
 import { inFolder } from './folder-error.ts';
 import { openIssuanceLog } from './issuance-log.ts';
 import { makeLogKey, readLogKey } from './key-file.ts';
@@ -36,11 +35,8 @@ function keyOf(config: Config): ReturnType<typeof readLogKey> {
 }
 
 /** Throws an OperatorError when the log cannot be opened; called before anything listens. */
-export function requireLogKey(config: Config, authorities: Authorities): void {
-  if (!config.mtc.enabled || keyOf(config) !== undefined) return;
-  // The first node of a cluster creates the keys that the others copy.
-  const isFirst = [...authorities.values()].every(({ created }) => created !== undefined);
-  if (isAlone(config.gossip) || isFirst) return;
+export function requireLogKey(config: Config): void {
+  if (!config.mtc.enabled || keyOf(config) !== undefined || mayCreateLogKey(config)) return;
   throw new OperatorError({
     problem: `[mtc] is enabled, but ${logKeyFile(config)} is missing`,
     fix:

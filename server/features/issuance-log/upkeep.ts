@@ -43,11 +43,11 @@ export class LogUpkeep {
 
   /** Opens the log. Throws an OperatorError for problems that abort startup. */
   constructor(host: LogHost) {
-    const { config, authorities } = host;
+    const { config } = host;
     this.#host = host;
     this.#file = logKeyFile(config);
     try {
-      requireLogKey(config, authorities);
+      requireLogKey(config);
       this.#isNew = !this.#open() && config.mtc.enabled;
     } catch (error) {
       this.#pause(foreseen(error));
