@@ -16,6 +16,12 @@ function treeHash(entries: readonly Uint8Array[]): Uint8Array {
   return nodeHash(sha256, treeHash(entries.slice(0, k)), treeHash(entries.slice(k)));
 }
 
+test('hashing a tile leaves it unchanged, even in a Buffer', () => {
+  const tile = Buffer.alloc(128, 7);
+  parentHash(sha256, tile);
+  assert.equal(tile, Buffer.alloc(128, 7));
+});
+
 test('tlog-tiles, Partial Tiles: logs of 70,000 and 256 entries match the examples', () => {
   const widths = (size: number): readonly string[] => {
     const { rows } = new MemoryTiles().append(numbered(0, size));

@@ -34,7 +34,8 @@ export function nodeHash(sha256: Sha256, left: Uint8Array, right: Uint8Array): U
 
 /** The root hash of the concatenated `hashes`. Their number must be a power of two. */
 export function parentHash(sha256: Sha256, hashes: Uint8Array): Uint8Array {
-  const parent = hashes.slice();
+  // A Buffer's `slice` would not copy.
+  const parent = new Uint8Array(hashes);
   for (let size = hashes.length; size > hashBytes; size /= 2) {
     for (let at = 0; at < size; at += 2 * hashBytes) {
       const middle = at + hashBytes;
