@@ -70,16 +70,15 @@ async function refusal(line: string, code = 1): Promise<string> {
   return text;
 }
 
-/** What OpenSSL makes of NAME.pem, by the CRL and the OCSP URL in it. */
+/** What OpenSSL makes of NAME.pem, by the CRL URL in it and by the node's OCSP responder. */
 async function revocationOf(name: string): Promise<readonly (string | undefined)[]> {
   const text = pki.run('x509', '-in', `${name}.pem`, '-noout', '-ext', 'crlDistributionPoints');
   const crl = await (await fetch(/URI:(\S+)/.exec(text)![1]!)).arrayBuffer();
   writeFileSync(pki.path('root.crl'), toPem('X509 CRL', new Uint8Array(crl)));
-  const url = pki.run('x509', '-in', `${name}.pem`, '-noout', '-ocsp_uri').trim();
   const trust = ['-CAfile', 'root.pem', '-issuer', 'root.pem'];
   return [
     pki.rejection(read(`${name}.pem`), read('root.pem'), '-crl_check', '-CRLfile', 'root.crl'),
-    /\.pem: (\w+)/.exec(pki.run('ocsp', ...trust, '-cert', `${name}.pem`, '-url', url))?.[1],
+    /\.pem: (\w+)/.exec(pki.run('ocsp', ...trust, '-cert', `${name}.pem`, '-url', ocspUrl))?.[1],
   ];
 }
 
@@ -374,7 +373,6 @@ test('it moves to a new root, and retiring the old root revokes the old certific
   rmSync(pki.path('root-key.pem'));
   request('sub');
   await sign('sub', `--root-key @offline.key ${OPEN}`);
-  assert.not.match(new X509Certificate(read('sub.pem')).infoAccess!, 'OCSP');
   const { out: root } = await run(
     'ca new-root --root-key @offline.key --new-root-key @next.key --delay 0',
   );

@@ -224,14 +224,9 @@ export function datedName(
 /**
  * The URL extensions of a certificate that the ceremony's root signs. For a root of our own, they
  * follow the configuration, whose hostname may have changed. Any other root's stay as they are.
- * `ocspUrl` is used only under the first root, because no other has a responder.
  */
-export function rootUrls(
-  ceremony: Ceremony,
-  config: AuthorityConfig,
-  ocspUrl?: string,
-): readonly Uint8Array[] {
-  const urls = isOwnRoot(ceremony.root) ? configuredUrls(ceremony, config, ocspUrl) : [];
+export function rootUrls(ceremony: Ceremony, config: AuthorityConfig): readonly Uint8Array[] {
+  const urls = isOwnRoot(ceremony.root) ? configuredUrls(ceremony, config) : [];
   return urls.length > 0 ? urls : urlExtensionsOf(ceremony.files.issuer.certificate);
 }
 
@@ -286,11 +281,9 @@ function renewRoot(root: Issuer, notAfterMs: number, caContext: CaContext): Issu
 function configuredUrls(
   { history, root }: Ceremony,
   config: AuthorityConfig,
-  ocspUrl: string | undefined,
 ): readonly Uint8Array[] {
   const isRoot = ({ spki }: Certificate): boolean => equalBytes(spki, root.certificate.spki);
-  if (history.files.parents.some(isRoot))
-    return urlExtensions({ ...rootAddresses(config), ...(ocspUrl && { ocspUrl }) });
+  if (history.files.parents.some(isRoot)) return urlExtensions(rootAddresses(config));
   const first = history.successors.find(({ files }) => parentsOf(files).some(isRoot));
   return first === undefined ? [] : laterRootUrls(config, first.tag);
 }

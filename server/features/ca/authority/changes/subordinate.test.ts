@@ -1,5 +1,7 @@
 // A subordinate CA stays within the lifetime, path length and names of the chain that signs it.
 
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -10,6 +12,7 @@ import {
   TAG,
 } from '../../../../../io/pki/der.ts';
 import { OID } from '../../../../../io/pki/x509/oids.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import { nameConstraints } from '../chain/name-constraints.ts';
 import {
   ACCEPTED,
@@ -80,6 +83,17 @@ test("its names, and a mailbox in its subject, must be within the signer's const
     [() => mailbox('me@A.test'), ACCEPTED],
     [() => mailbox('me@b.test'), /do not allow the subject's/],
   ]);
+});
+
+test('it has no OCSP URL, even while the root key is online', () => {
+  const root = certify('Root');
+  const rootKeyFile = join(tempDir(), 'root-key.pem');
+  writeFileSync(rootKeyFile, root.key.toPem(), { mode: 0o600 });
+  const urls = { rootCrlUrl: 'http://a.test/root.crl', ocspUrl: 'http://a.test/ocsp' };
+  const ca = caOf(certify('CA', { by: root }), root);
+  const { extensions } = planSubordinate(ca, { ...CONFIG, ...urls, rootKeyFile }, NOW, TERMS);
+  const hasUrl = (url: string) => Buffer.concat(extensions).includes(url);
+  assert.equal(Object.values(urls).map(hasUrl), [true, false]);
 });
 
 test.run();

@@ -31,10 +31,9 @@ import { findParentChains } from '../chain/chain.ts';
 import { type ChainLimits, chainLimits } from '../chain/limits.ts';
 import { nameConstraints } from '../chain/name-constraints.ts';
 import { chainErrors, pathLengthLimit } from '../chain/warnings.ts';
-import { type AuthorityConfig, CaError, caPaths } from '../config.ts';
+import { type AuthorityConfig, CaError } from '../config.ts';
 import type { CaContext } from '../files/ca-files.ts';
 import { requireUnlisted } from '../history/revoked-key.ts';
-import { onlineRootKey } from '../ocsp/root-responder.ts';
 import { CA_KEY_USAGES, floorToSecond, positiveSerial } from '../profile.ts';
 import { type Ceremony, rootUrls } from './renewal.ts';
 
@@ -67,8 +66,6 @@ export function planSubordinate(
   requireUsableSigner(ceremony, parents, nowMs);
   requirePathLength(parents, pathLength);
   requirePermitted(limits, terms);
-  // The root's OCSP responder works only while the server can open the root key.
-  const hasResponder = onlineRootKey(caPaths(config).rootKey, config, root.certificate);
   return {
     serial: positiveSerial(random(16)),
     issuer: root.certificate.subject,
@@ -82,7 +79,8 @@ export function planSubordinate(
       subjectKeyIdentifier(keyIdOf(publicKey.bits)),
       authorityKeyIdentifier(root.keyId),
       certificatePolicies(...(limits.policies ?? ['anyPolicy' as const])),
-      ...rootUrls(ceremony, config, hasResponder && config.ocspUrl),
+      // No OCSP URL, which would stop working once the root key is offline.
+      ...rootUrls(ceremony, config),
       // Akamu's policy does not bind it, so by default its URIs are constrained too.
       ...nameConstraints(permittedNames, { includesUris: !terms.allowsAnyUri }),
     ],
