@@ -3,6 +3,7 @@
 // of a type that the setting does not mention.
 // Never here: reading constraints (limits.ts).
 
+import { equalBytes } from '../../../../../core/lib/bytes.ts';
 import { type IpNetwork, parseNetwork } from '../../../../../core/lib/names/ip-network.ts';
 import {
   constraintViolation,
@@ -10,6 +11,7 @@ import {
 } from '../../../../../core/lib/names/name-constraints.ts';
 import { GENERAL_NAME } from '../../../../../core/lib/names/name-types.ts';
 import { characterString, contextTag, encode, sequence } from '../../../../../io/pki/der.ts';
+import { readSubtrees } from '../../../../../io/pki/x509/compare-constraints.ts';
 import { extension } from '../../../../../io/pki/x509/extensions.ts';
 import { isPlaceholder, NO_DOMAIN, NO_HOSTS } from '../../../../../io/pki/x509/placeholders.ts';
 
@@ -39,6 +41,24 @@ export function nameConstraints(
   ];
   const excluded = networks.length === 0 ? [subtrees(1, ALL_ADDRESSES.map(networkBase))] : [];
   return [extension('nameConstraints', 'critical', sequence(subtrees(0, bases), ...excluded))];
+}
+
+/**
+ * What a cross-certificate can repeat of the extension with this value. Java 17 fails on a chain with
+ * two constrained CAs if either has a /0 network (JDK-8267617), unless only one excludes addresses.
+ * So the intermediate below it enforces those. Permitting the placeholders instead of excluding all
+ * addresses would open an IP version in GnuTLS (see `versionOpenInGnutls`).
+ */
+export function crossConstraints(value: Uint8Array): readonly Uint8Array[] {
+  const { permitted, excluded } = readSubtrees(value);
+  const wholeVersions = ALL_ADDRESSES.map(networkBase);
+  if (permitted.some(({ bytes }) => wholeVersions.some((all) => equalBytes(all, bytes)))) return [];
+  const kept = [permitted, excluded.filter(({ tag }) => tag !== GENERAL_NAME.ip)];
+  const fields = ([0, 1] as const).flatMap((field) => {
+    const bases = kept[field]!.map(({ bytes }) => bytes);
+    return bases.length === 0 ? [] : [subtrees(field, bases)];
+  });
+  return fields.length === 0 ? [] : [extension('nameConstraints', 'critical', sequence(...fields))];
 }
 
 /** Akamu neither certifies nor shows the addresses that only close an IP version. */

@@ -68,4 +68,21 @@ test('name constraints pass to the new root and intermediate, unless others are 
   assert.equal(permitted({ ...CONFIG, nameConstraints: ['new.test'] }), ['new.test', 'new.test']);
 });
 
+test('the cross-certificate repeats only the constraints that Java 17 can combine', () => {
+  for (const [names, isRepeated] of [
+    [['a.test'], true],
+    [['a.test', '10.0.0.0/8'], true],
+    [['a.test', '0.0.0.0/0'], false],
+    [['::/0'], false],
+  ] as const) {
+    const ca = under({ more: nameConstraints(names) });
+    const [all] = chainLimits([ca.root.certificate]).names;
+    for (const config of [CONFIG, { ...CONFIG, nameConstraints: names }]) {
+      const chain = move(ca, [], config).certificates;
+      assert.equal(chainLimits([chain[0], chain.at(-1)!]).names, [all, all]);
+      assert.equal(chainLimits([chain[1]!]).names, isRepeated ? [{ ...all, excluded: {} }] : []);
+    }
+  }
+});
+
 test.run();

@@ -18,7 +18,7 @@ import { type Issuer, keyIdOf, makeIssuer } from '../../../../../io/pki/x509/iss
 import { OID } from '../../../../../io/pki/x509/oids.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { alternateChain, leadsToOldRoot } from '../chain/chain.ts';
-import { nameConstraints } from '../chain/name-constraints.ts';
+import { crossConstraints, nameConstraints } from '../chain/name-constraints.ts';
 import { signRootCrl } from '../chain/root-crl.ts';
 import { pathLengthLimit } from '../chain/warnings.ts';
 import { type AuthorityConfig, CaError } from '../config.ts';
@@ -94,6 +94,7 @@ export function newRoot(
       certificates: [certifyKey(old, oldUrls), ...oldChain, issuing, root.certificate],
     };
   }
+  const constrained = findExtension(root.certificate.extensions, 'nameConstraints');
   const cross = signed(
     {
       ...plan,
@@ -101,7 +102,8 @@ export function newRoot(
       issuer: old.certificate.subject,
       notAfterMs: Math.min(plan.notAfterMs, old.certificate.notAfterMs),
       extensions: [
-        ...plan.extensions,
+        ...rootPlan.extensions,
+        ...(constrained ? crossConstraints(constrained.value) : []),
         authorityKeyIdentifier(old.keyId),
         certificatePolicies('anyPolicy'),
         ...oldUrls,
