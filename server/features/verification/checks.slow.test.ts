@@ -209,6 +209,7 @@ test('a renewal warns of the certificates that pin the CA certificate, which the
   await node.stop();
   assert.match(await run('ca renew --dry-run'), warning);
   await node.start();
+  assert.match(await run('ca renew', 1), 'pass --yes');
   assert.match(await run('ca renew --yes'), warning);
   const root = await (await fetch(`${node.origin}/ca/root`)).text();
   assert.ok(pki.rejection(read('alice.pem'), root), 'OpenSSL must reject it');

@@ -70,6 +70,7 @@ export async function publishPlan(
     steps: [...steps, `have all nodes serve a chain to ${rootName(next)}`],
     risks: [...warnings, ...risks],
     impact: { ...impact, stoppedCas, warnings: [], explanations: [] },
+    needsConsent: warnings.length > 0 || impact.untrusted !== 0 || stoppedCas.length > 0,
   };
 }
 
@@ -93,7 +94,11 @@ export async function savePlan(
     open(history.files),
     open({ ...next, rootList }),
   );
-  return { steps: [...steps, `save the chain to ${file}`], risks: [...risks, ...warnings] };
+  return {
+    steps: [...steps, `save the chain to ${file}`],
+    risks: [...risks, ...warnings],
+    needsConsent: warnings.length > 0,
+  };
 }
 
 function chainPlan(history: KeyHistory, proposal: Proposal, next: CaFiles) {
@@ -110,7 +115,7 @@ function chainPlan(history: KeyHistory, proposal: Proposal, next: CaFiles) {
   return { steps, risks: isRisky ? [risk] : [] };
 }
 
-/** A server that cannot make the plan does not block the change. An earlier release rejects it. */
+/** A failure to make the plan is a warning too, except that an earlier release rejects the request. */
 async function fetchWarnings(
   server: AdminServer,
   ca: string,

@@ -1,5 +1,6 @@
 // What a command is about to do to a CA. `--dry-run` prints the plan, and a terminal confirms one
-// that does harm. A script gets warnings instead, so that it needs no further option.
+// that does harm. A script gets warnings instead, and needs `--yes` only to break valid certificates
+// with a command that is not meant to revoke them.
 
 import {
   type Explained,
@@ -25,6 +26,8 @@ export interface Plan {
   readonly impact?: Impact;
   /** Harm that the server cannot count. */
   readonly risks?: readonly Explained[];
+  /** Even without a terminal, it must be confirmed. */
+  readonly needsConsent?: boolean;
 }
 
 const NO_IMPACT: Impact = { untrusted: 0, stoppedCas: [], certified: [] };
@@ -32,7 +35,7 @@ const NO_IMPACT: Impact = { untrusted: 0, stoppedCas: [], certified: [] };
 /** Whether to apply the plan, which is false in a dry run. Throws if the operator declines. */
 export async function approve(
   { values, context }: { readonly values: OptionValues; readonly context: Context },
-  { steps, impact = NO_IMPACT, risks = [] }: Plan,
+  { steps, impact = NO_IMPACT, risks = [], needsConsent = false }: Plan,
 ): Promise<boolean> {
   const warnings = [...impactWarnings(impact), ...risks].map((each) =>
     printableData(toExplanation(each)),
@@ -56,7 +59,8 @@ export async function approve(
     show(values, context, plan, () => `${page}dry run: nothing was changed\n`);
     return false;
   }
-  if (warnings.length === 0 || values.has('yes') || context.prompt === undefined) {
+  const mustConfirm = needsConsent || (warnings.length > 0 && context.prompt !== undefined);
+  if (!mustConfirm || values.has('yes')) {
     for (const warning of warnings) warn(context, warning);
     return true;
   }

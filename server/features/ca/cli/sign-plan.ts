@@ -22,7 +22,7 @@ export function signingPlan(
   terms: SubordinateTerms,
   plan: CertificatePlan,
   { subject, predecessors, namesakes }: Succession & { readonly subject: string },
-): Required<Omit<Plan, 'impact'>> {
+): Required<Pick<Plan, 'steps' | 'risks'>> {
   const { pathLength, permittedNames, allowsAnyUri } = terms;
   const root = formatSubject(ceremony.root.certificate);
   const names = permittedText({ nameConstraints: permittedNames, allowsAnyUri });
