@@ -68,14 +68,17 @@ export function isBroken({ expiresMs = 0 }: Period, nowMs: number): boolean {
   return expiresMs <= nowMs;
 }
 
-/** The standing of every key that a CA has had. */
+/** The standing of every key of a CA. `hasFallenBack`: whether a chain's alternate has outlasted it. */
 export function keyStandings(
   hierarchy: Hierarchy,
   first: FirstChain,
   keys: CaKeys,
   expiryOf: ChainExpiry = ({ notAfterMs }) => notAfterMs,
+  hasFallenBack: (chain: CaChain) => boolean = () => false,
 ): KeyStanding[] {
-  const newestExpiryMs = expiryOf((keys.successors.at(-1) ?? keys).chain);
+  const newest = (keys.successors.at(-1) ?? keys).chain;
+  const newestExpiryMs = hasFallenBack(newest) ? newest.notAfterMs : expiryOf(newest);
+  const fallbackMs = (chain: CaChain) => (hasFallenBack(chain) ? expiryOf(chain) : Infinity);
   // Unless the newest chain lasts longer, hosts would renew again and again to no effect.
   const earlyExpiry = (chain: CaChain): number | undefined => {
     const expiresMs = expiryOf(chain);
@@ -100,9 +103,8 @@ export function keyStandings(
       if (isWithdrawn || inUse === undefined) {
         return [{ key, status: 'withdrawn', untrusted: ALWAYS }];
       }
-      return [
-        { key, status: 'trusted', untrusted: brokenPeriods(hierarchy, own, inUse, earlyExpiry) },
-      ];
+      const untrusted = brokenPeriods(hierarchy, own, inUse, earlyExpiry, fallbackMs);
+      return [{ key, status: 'trusted', untrusted }];
     },
   );
 }
@@ -113,6 +115,7 @@ function brokenPeriods(
   chains: readonly CaChain[],
   inUse: CaChain,
   earlyExpiry: (chain: CaChain) => number | undefined,
+  fallbackMs: ChainExpiry,
 ): Period[] {
   const earlier = chains.filter((chain) => chain !== inUse).sort(byPreference);
   const remaining = [...earlier.filter((chain) => !chain.isWithdrawn), inUse];
@@ -124,11 +127,12 @@ function brokenPeriods(
     if (brokenMs === undefined) return [];
     const fromMs = chain === remaining[0] ? 0 : chain.atMs;
     const period = revokedMs === undefined ? { fromMs, expiresMs: brokenMs } : { fromMs };
-    if (chain === inUse) return [period];
+    const lastMs = fallbackMs(chain);
+    if (chain === inUse) return [lastMs === Infinity ? period : { ...period, untilMs: lastMs }];
     const endMs = chain.withdrawnMs ?? remaining[remaining.indexOf(chain) + 1]!.atMs;
     // Other nodes kept serving it until the next chain reached them. But a host that renews after
     // the chain broke must not be told to renew again.
     const untilMs = Math.max(endMs, Math.min(endMs + PROPAGATION_MS, brokenMs));
-    return [{ ...period, untilMs }];
+    return [{ ...period, untilMs: Math.min(untilMs, lastMs) }];
   });
 }

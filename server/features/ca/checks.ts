@@ -7,7 +7,7 @@ import { unlistedSerials } from '../../../core/features/ca/hierarchy.ts';
 import { activeIssuer, withSuccessors } from '../../../core/features/ca/rollover.ts';
 import type { NextStep } from '../../../core/lib/explanation.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
-import { type Certificate, isSelfIssued } from '../../../io/pki/x509/certificate.ts';
+import { isSelfIssued } from '../../../io/pki/x509/certificate.ts';
 import { formatDate, truncateList } from '../../../io/printable.ts';
 import { type Check, check, type Finding } from '../../health/check.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
@@ -191,7 +191,7 @@ function validityFindings(
       },
     ];
   }
-  const due = expiriesOf(ca, issuing).filter(({ role, expiresMs }) => {
+  const due = expiriesOf(issuing).filter(({ role, expiresMs }) => {
     const daysLeft = (expiresMs - nowMs) / DAY_MS;
     // Clients need time to install a root, however short the intermediate's lifetime is.
     const lifetimeDays = role === 'root' ? Infinity : (expiresMs - issuing.startsMs) / DAY_MS;
@@ -214,10 +214,10 @@ function validityFindings(
   });
 }
 
-function expiriesOf(ca: OpenedCa, issuing: CertificateAuthority): readonly Expiry[] {
+function expiriesOf(issuing: CertificateAuthority): readonly Expiry[] {
   const { expiresMs, rootExpiresMs } = issuing;
   const expiries: Expiry[] = [{ role: 'intermediate', expiresMs }];
-  const parents = chainAbove(ca, issuing);
+  const { parents } = issuing.chains;
   const parentMs = Math.min(issuing.chainExpiresMs, ...parents.map(({ notAfterMs }) => notAfterMs));
   if (parentMs < Math.min(expiresMs, rootExpiresMs))
     expiries.push({ role: 'parent', expiresMs: parentMs });
@@ -239,7 +239,7 @@ function expiryStep(
     const command = `akamu ca switch-root${caOption(settings)}`;
     return { fix: 'once all clients trust the new root, run', command };
   }
-  const [parent] = chainAbove(ca, issuing);
+  const [parent] = issuing.chains.parents;
   const isUnderRoot = parent !== undefined && isSelfIssued(parent);
   if (role === 'parent' || (role === 'root' && !isUnderRoot)) {
     const command = `akamu ca import CERT_FILE --chain FILE${caOption(settings)}`;
@@ -253,14 +253,6 @@ function expiryStep(
     return { fix, command: `${command} --renew-root` };
   }
   return { fix: `${otherwise}renew it`, command };
-}
-
-function chainAbove(
-  { history }: OpenedCa,
-  { issuer }: CertificateAuthority,
-): readonly Certificate[] {
-  const key = history?.successors.find(({ files }) => files.issuer === issuer) ?? history;
-  return key?.files.parents ?? [];
 }
 
 function concerning({ id }: OpenedCa) {

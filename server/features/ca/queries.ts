@@ -115,7 +115,7 @@ function predatesRekey(
   { issuer }: CertificateAuthority,
 ): boolean {
   if (secret.generation === 0) return false;
-  const { local } = history?.successors.find(({ files }) => files.issuer === issuer) ?? {};
+  const { local } = history?.successors.find(({ files }) => files.issuer.key === issuer.key) ?? {};
   if (local !== undefined) return local.secretGeneration < secret.generation;
   return sealedKeys.every((sealed) => predatesRotation(secret, issuer.key, sealed));
 }

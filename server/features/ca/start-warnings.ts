@@ -26,7 +26,6 @@ import { readParentCrl, receivedAt, whyNotServed } from './authority/chain/paren
 import { newestFirst } from './authority/chain/root-crl.ts';
 import { type ChainWarning, chainErrors } from './authority/chain/warnings.ts';
 import { DATE_SUFFIX } from './authority/changes/renewal.ts';
-import { generationsOf } from './authority/history/key-history.ts';
 import type { Authorities } from './issuers.ts';
 import { revocationStep, signingOptions } from './next-steps.ts';
 import { type CaConfig, DEFAULT_SUBJECT } from './settings/cas.ts';
@@ -104,7 +103,7 @@ function issuerWarnings(
   if (!isInUse(config, ca)) return [];
   const active = activeIssuer(opened, nowMs);
   const setting = 'cert_file';
-  const errors = errorsByChain(opened, active, nowMs);
+  const errors = errorsByChain(active, nowMs);
   const blocksClients = certifiesServer && errors.every(({ length }) => length > 0);
   const findingOf = ({ isExpiry, isFatal }: ChainWarning): FlawCode | undefined => {
     if (isExpiry) return undefined;
@@ -145,16 +144,14 @@ function issuerWarnings(
 
 /** For the default chain, and then for the alternate one, if there is one. */
 function errorsByChain(
-  { history }: OpenedCa,
-  { issuer }: CertificateAuthority,
+  { issuer, chains }: CertificateAuthority,
   nowMs: number,
 ): readonly (readonly ChainWarning[])[] {
-  const files = generationsOf(history!).find((each) => each.issuer === issuer)!;
-  const chains = [
-    [issuer.certificate, ...files.parents],
-    alternateChain(issuer.certificate, files),
+  const both = [
+    [issuer.certificate, ...chains.parents],
+    alternateChain(issuer.certificate, chains),
   ];
-  return chains.filter((chain) => chain !== undefined).map((chain) => chainErrors(chain, nowMs));
+  return both.filter((chain) => chain !== undefined).map((chain) => chainErrors(chain, nowMs));
 }
 
 /** The key in `key_file` stays in use after a rollover: it signs the CRL of its certificates. */

@@ -155,7 +155,7 @@ export class CaWatch implements Fallible {
     const stored = await this.#read(node);
     const source = { ...this.#source, ...stored, secret: secret() };
     const hasNewKey = source.nextKeys.scan(config().ca, retriesTokens);
-    const isNew = this.#hasPassedCrlDate() || hasNewKey || !isSame(source, this.#source);
+    const isNew = this.#hasPassedDate() || hasNewKey || !isSame(source, this.#source);
     this.#source = source;
     if (isNew) this.#reloadFailures = rebuildAuthorities(config(), authorities, source, log);
     const choices = this.#datedChoices();
@@ -169,16 +169,20 @@ export class CaWatch implements Fallible {
     return isNew;
   }
 
-  /** Whether a parent's CRL has become valid or expired since the last call. */
-  #hasPassedCrlDate(): boolean {
+  /** Whether the clock has crossed a date of a parent's CRL or a CA's expiry since the last call. */
+  #hasPassedDate(): boolean {
     const sinceMs = this.#checkedMs;
     this.#checkedMs = Date.now();
-    return this.#cas()
-      .flatMap(({ history }) => [...(history?.crls.values() ?? [])].flat())
+    const histories = this.#cas().flatMap(({ history }) => history ?? []);
+    const crlDates = histories
+      .flatMap(({ crls }) => [...crls.values()].flat())
       .flatMap(({ isOwn, thisUpdateMs, nextUpdateMs }) =>
         isOwn ? [] : [thisUpdateMs, nextUpdateMs],
-      )
-      .some((atMs) => sinceMs < atMs && atMs <= this.#checkedMs);
+      );
+    const expiries = histories.flatMap(({ certificates }) =>
+      certificates.map((each) => each.notAfterMs),
+    );
+    return [...crlDates, ...expiries].some((atMs) => sinceMs < atMs !== this.#checkedMs < atMs);
   }
 
   /** Undefined while the database is unavailable, when a scheduled key must still take over. */

@@ -14,7 +14,7 @@ import type { RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Issuer } from '../../../../io/pki/x509/issuer.ts';
 import type { CaKeyType } from '../../../../io/pki/x509/keys.ts';
 import { deriveSecret } from '../../../../io/pki/x509/signer.ts';
-import { alternateChain, rootCrlSigner } from './chain/chain.ts';
+import { alternateChain, firstExpiry, rootCrlSigner } from './chain/chain.ts';
 import { type ChainLimits, chainLimits } from './chain/limits.ts';
 import type { ChainWarning } from './chain/warnings.ts';
 import type { AuthorityConfig } from './config.ts';
@@ -35,6 +35,8 @@ export interface CertificateAuthority {
   readonly keyType: CaKeyType;
   /** Signs OCSP responses and everything else that needs the issuing key. */
   readonly issuer: Issuer;
+  /** The parents in the chains that it serves. */
+  readonly chains: Pick<CaFiles, 'parents' | 'alternate'>;
   /** Equal on nodes that choose the same serial number for an order. */
   readonly serialFingerprint: string;
   /** The PEM chain served after the leaf: the issuing certificate and other intermediates. */
@@ -103,7 +105,8 @@ export function buildCa(
   history: KeyHistory,
   inputs: Pick<CaHistory, 'secret' | 'later'>,
 ): OpenedCa {
-  const { files, successors } = history;
+  const { successors } = history;
+  const files = history.files.fallback ?? history.files;
   const secret = inputs.secret ?? firstSecret(files.issuer.key);
   return {
     ...buildAuthority(config, files, hasStableSeed(files.issuer.key) ? undefined : secret),
@@ -116,7 +119,8 @@ export function buildCa(
       const { crlUrl: _, issuerUrl: __, ...same } = config;
       // Each node may keep a local key in a file or in a token of its own, so their seeds can differ.
       const seed = local === undefined && hasStableSeed(own.issuer.key) ? undefined : secret;
-      return { ...buildAuthority({ ...same, id, formerIds, ...addresses }, own, seed), sinceMs };
+      const settings = { ...same, id, formerIds, ...addresses };
+      return { ...buildAuthority(settings, own.fallback ?? own, seed), sinceMs };
     }),
   };
 }
@@ -144,6 +148,7 @@ export function buildAuthority(
     formerIds,
     keyType: issuer.key.type,
     issuer,
+    chains: { parents, alternate: files.alternate },
     chainPem: chainOf(all).map(certificatePem).join(''),
     rootPem: isSelfIssued(top) ? certificatePem(top) : undefined,
     alternate: alternate && {
@@ -204,10 +209,6 @@ export function leafPolicy(config: AuthorityConfig, limits: ChainLimits): LeafPo
 function chainOf(all: readonly Certificate[]): readonly Certificate[] {
   const below = all.filter((certificate) => !isSelfIssued(certificate));
   return below.length === 0 ? all.slice(0, 1) : below;
-}
-
-function firstExpiry(chain: readonly Certificate[]): number {
-  return Math.min(...chain.map(({ notAfterMs }) => notAfterMs));
 }
 
 function certificatePem({ der }: Certificate): string {

@@ -46,6 +46,9 @@ interface Renewed extends Installed {
 /** Signs the next intermediate certificate, and renews the root too if that is due. */
 export async function renewCa(values: OptionValues, context: Context): Promise<void> {
   const session = await openSession(await selectCa(values, context));
+  const latest = latestGeneration(session.history);
+  // A renewal would keep the expired chain as the default.
+  if (latest.fallback !== undefined) requireSwitched(latest);
   const { ceremony } = await openCeremony(session);
   const newKey = values.has('new-key') ? newIntermediateKey(session) : undefined;
   const renewsRoot = values.has('renew-root');

@@ -103,6 +103,11 @@ export function alternateChain(
   return alternate && (crossSignedIntermediate(chains) ? alternate : [issuing, ...alternate]);
 }
 
+/** When the first certificate of a chain expires. */
+export function firstExpiry(chain: readonly Certificate[]): number {
+  return Math.min(...chain.map(({ notAfterMs }) => notAfterMs));
+}
+
 /** Whether the default chain leads to the older of two roots: it is longer, or its root is older. */
 export function leadsToOldRoot(chains: Partial<Chain>): boolean {
   const { parents = [], alternate } = chains;

@@ -43,6 +43,8 @@ export interface CaFiles {
   readonly issuer: Issuer;
   readonly parents: readonly Certificate[];
   readonly alternate?: Chain['alternate'];
+  /** What nodes serve instead, once the default chain has expired and the alternate has not. */
+  readonly fallback?: CaFiles | undefined;
   /** The CRLs in `cert_file` and the root certificate file, as DER. They are not verified. */
   readonly crls?: readonly Uint8Array[];
   /** The root's CRL (see `rootCrlSigner`). */

@@ -23,12 +23,12 @@ import { withSuccessors } from '../../../../../core/features/ca/rollover.ts';
 import { type KeyStanding, keyStandings } from '../../../../../core/features/ca/standing.ts';
 import { toBase64Url, toHex } from '../../../../../core/lib/bytes.ts';
 import { type Certificate, isSelfIssued } from '../../../../../io/pki/x509/certificate.ts';
-import { subjectKeyId } from '../../../../../io/pki/x509/issuer.ts';
+import { makeIssuer, subjectKeyId } from '../../../../../io/pki/x509/issuer.ts';
 import { readPublicKey } from '../../../../../io/pki/x509/public-key.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
-import { rootCrlSigner } from '../chain/chain.ts';
+import { alternateChain, findParentChains, firstExpiry, rootCrlSigner } from '../chain/chain.ts';
 import { servedCrl } from '../chain/parent-crl.ts';
 import { chainWarnings } from '../chain/warnings.ts';
 import type { CaFiles, Replacement } from '../files/ca-files.ts';
@@ -109,17 +109,18 @@ export function buildKeyHistory(
     const isListed = ({ parent, serial }: CertificateRef) =>
       parent === revocation?.parent && serial === revocation.serial;
     const certificate = path[chain.path.findIndex(isListed)] ?? path[0]!;
-    return {
+    const stored = {
       ...found,
       revokedCas: hierarchy.revokedBy(chain.key),
       ...(!revocation && found.alternate?.some(isRevoked) && { alternate: undefined }),
-      ...(found !== files && { warnings: (nowMs) => chainWarnings(path, nowMs) }),
+      ...(found !== files && { warnings: (nowMs: number) => chainWarnings(path, nowMs) }),
       ...(revocation && { revocation: { ...revocation, certificate } }),
       ...(signer && {
         rootList: servedCrl(crls.get(keyHash(signer))!, signer, history.nowMs),
         rootRevoked: hierarchy.revokedBy(keyHash(signer)),
       }),
     };
+    return { ...stored, fallback: fallbackOf(stored, history.nowMs) };
   };
   const successors = keys.successors.map((successor) => {
     const next = filesOf(successor);
@@ -136,13 +137,29 @@ export function buildKeyHistory(
     successors,
     keys: withSuccessors(keys),
     missing: keys.missing,
-    issuers: knownIssuers(hierarchy, keys, derived, certificates),
+    issuers: knownIssuers(hierarchy, keys, derived, certificates, history.nowMs),
     chains: derived.certificates,
     certificates,
     retiredRoots: certificates.filter((each) => isSelfIssued(each) && isRevoked(each)),
     records,
     crls,
     subordinates: subordinatesUnder(certificates, history.subordinates, revocations),
+  };
+}
+
+/** The files as `akamu ca switch-root` would leave them, if only the alternate chain is still valid. */
+function fallbackOf(files: CaFiles, nowMs: number): CaFiles | undefined {
+  const { issuer, parents, revocation } = files;
+  const expired = [issuer.certificate, ...parents];
+  const valid = alternateChain(issuer.certificate, files);
+  if (valid === undefined || revocation !== undefined) return undefined;
+  if (nowMs < firstExpiry(expired) || firstExpiry(valid) <= nowMs) return undefined;
+  const [own, ...others] = new Set([...valid, ...expired]);
+  return {
+    ...files,
+    ...findParentChains(own!, others),
+    issuer: makeIssuer(issuer.key, own!.der),
+    warnings: (atMs) => chainWarnings(valid, atMs),
   };
 }
 
@@ -176,12 +193,17 @@ export function uniqueCertificates(certificates: readonly Certificate[]): readon
 function knownIssuers(
   hierarchy: Hierarchy,
   keys: CaKeys,
-  { first, installed }: Derived,
+  { first, installed, chains }: Derived,
   all: readonly Certificate[],
+  nowMs: number,
 ): readonly KnownIssuer[] {
   const { atMs } = installed.find(({ own }) => own[0]?.serial === first.own[0]?.serial) ?? first;
-  const standings = keyStandings(hierarchy, { ...first, atMs }, keys, (chain) =>
-    chainExpiry(chain, all),
+  const standings = keyStandings(
+    hierarchy,
+    { ...first, atMs },
+    keys,
+    (chain) => chainExpiry(chain, all),
+    ({ id }) => chains.has(id) && fallbackOf(chains.get(id)!, nowMs) !== undefined,
   );
   const issuers = standings.flatMap((standing) => {
     const certificates = all.filter((each) => keyHash(each) === standing.key);
@@ -235,7 +257,8 @@ export function requireUsable(
   nowMs: number,
   hasPeers: boolean,
 ): void {
-  const { issuer, parents } = latestGeneration(history);
+  const latest = latestGeneration(history);
+  const { issuer, parents } = latest.fallback ?? latest;
   // A later key is in the database, so it can be renewed only while the server runs.
   if (hasPeers || history.successors.length > 0) checkCa(issuer.certificate, certFile);
   else checkIssuing(issuer.certificate, certFile, nowMs, parents);
