@@ -72,7 +72,8 @@ function addedConstraints(before?: OpenedCa, after?: OpenedCa): readonly NameCon
   if (before === undefined || after === undefined) return [];
   const allOf = ({ limits, history }: OpenedCa) =>
     limits.names.concat(chainLimits(history?.certificates ?? []).names);
-  const known = allOf(before);
+  // A cross-certificate repeats the constraints without the excluded addresses.
+  const known = allOf(before).flatMap((each) => [each, { ...each, excluded: {} }]);
   return allOf(after).filter((each) => !known.some((old) => isDeepStrictEqual(old, each)));
 }
 
