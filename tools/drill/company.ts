@@ -66,7 +66,7 @@ export function reissueRoot(site: Site, notAfterMs: number = inDays(ROOT_DAYS)):
 export function signRequest(site: Site, csr: string, notAfterMs?: number): string {
   const { safe } = site;
   certifyRequest(site, csr, notAfterMs);
-  return `ca import ${safe.path('signed.pem')} --chain ${safe.path('company.pem')}`;
+  return `ca import ${safe.path('signed.pem')} --chain ${safe.path('company.pem')} --yes`;
 }
 
 /** Returns the intermediate. */

@@ -131,7 +131,7 @@ test("a record that gives one key's chain to another key does not stop the start
     }
   }));
 
-test('a CA can be renewed while another one cannot be rebuilt for the plan', () =>
+test('a CA can be renewed with --yes while another one cannot be rebuilt for the plan', () =>
   withHost(async (host) => {
     await host.startOnce();
     addLab(host);
@@ -139,7 +139,9 @@ test('a CA can be renewed while another one cannot be rebuilt for the plan', () 
     const { history } = authorities.get('lab')!;
     const broken = { ...history!.loaded, issuer: authorities.get('default')!.issuer, parents: [] };
     Object.assign(history!, { loaded: broken });
-    const renewed = await host.run('ca renew --new-key --delay 0');
+    const line = 'ca renew --new-key --delay 0';
+    assert.match(await host.run(line), /^1 .*cannot check the existing certificates.*pass --yes/);
+    const renewed = await host.run(`${line} --yes`);
     assert.match(renewed, /^0 .*cannot check the existing certificates/);
   }));
 

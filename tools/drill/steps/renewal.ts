@@ -81,7 +81,7 @@ function daysLeft({ hierarchy }: Model): number {
 export async function renew(context: Context): Promise<void> {
   const { model, node } = context;
   await abandonRevokedMove(context);
-  const line = `ca renew ${rootKeyOptions(context)}`;
+  const line = `ca renew --yes ${rootKeyOptions(context)}`;
   await leaveOldParent(context, line);
   if (model.isHalted) {
     await node.refuse(line, /--new-key/);
@@ -94,7 +94,7 @@ export async function renew(context: Context): Promise<void> {
 async function renewWhileStopped(context: Context, output?: string): Promise<void> {
   const { site, node } = context;
   const needsLongerRoot = await expiresWithRoot(context);
-  const line = `ca renew ${rootKeyOptions(context)}${output ? ` --output ${output}` : ''}`;
+  const line = `ca renew --yes ${rootKeyOptions(context)}${output ? ` --output ${output}` : ''}`;
   await node.stop();
   await runRenewal(context, line, needsLongerRoot);
   if (output) cpSync(node.path(output), node.path(CERT_FILE));

@@ -49,7 +49,7 @@ export async function replaceKey(context: Context): Promise<void> {
 /** Certifies a new key, without waiting for it to take over. */
 export async function addKey(context: Context, options = ''): Promise<void> {
   await abandonRevokedMove(context);
-  const line = `ca renew --new-key ${options} ${rootKeyOptions(context)}`;
+  const line = `ca renew --new-key --yes ${options} ${rootKeyOptions(context)}`;
   await withNewKey(context, async () => {
     await leaveOldParent(context, line);
     await context.node.run(line);
