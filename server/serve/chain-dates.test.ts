@@ -70,15 +70,18 @@ for (const [first, crossMs, oldRootMs] of [
   });
 }
 
-test('a cross-signed default chain caps nothing, and a start after its end prefers the other', async () => {
+test('a cross-signed default chain caps nothing, and the other takes over at its end', async () => {
   const cross = certify('root', 'old', END_MS);
   const node = await startWith(pemOf(ISSUING, cross, certify('old', 'old'), ROOT));
-  setClock(END_MS - 1);
+  // The TLS listeners notice a step this large without their timer.
+  setClock(END_MS - 5 * MINUTE_MS);
   await node.restart();
   assert.match((await channelsOf(node))(cross), 'chain cert cert/full cacerts tls/acme');
   assert.ok((await order(node)).leaf.notAfterMs > END_MS + DAY_MS);
   await advance(node, END_MS);
-  assert.match((await channelsOf(node))(ROOT), 'roots', 'the valid chain must still be offered');
+  const channels = await channelsOf(node);
+  assert.is(channels(cross), '');
+  assert.match(channels(ROOT), /root roots .*cert\/full cacerts/);
   await node.restart();
   assert.is((await channelsOf(node))(cross), '');
 });
