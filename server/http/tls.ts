@@ -38,6 +38,8 @@ type Warning = readonly [text: string, fields: LogFields, effect?: { blocksClien
 /** Node.js offers only the first by default, and fails the handshake of `curl --http1.0`. */
 const ALPN = { ALPNProtocols: ['http/1.1', 'http/1.0'] };
 const CHECK_MS = 60_000;
+/** How often connections cause a check while a certificate in the chain has expired. */
+const EXPIRED_CHECK_MS = 1_000;
 /** With less than this fraction of its lifetime left, a certificate is long overdue. */
 const OVERDUE_FRACTION = 0.1;
 
@@ -54,6 +56,7 @@ export class ListenerTls {
   /** Those of the last refresh. */
   #failures: Failure[] = [];
   #identity: TlsIdentity;
+  #expiresMs: number;
   #server: TlsServer | undefined;
   #timer: NodeJS.Timeout | undefined;
   /** The wall-clock time at which the source was last asked. */
@@ -74,6 +77,7 @@ export class ListenerTls {
     this.#source = source;
     this.#log = log;
     this.#identity = source(Date.now())!;
+    this.#expiresMs = chainExpiry(this.#identity);
     this.#warnIfRejectable(Date.now());
   }
 
@@ -94,9 +98,10 @@ export class ListenerTls {
   keep(server: TlsServer): void {
     this.#server = server;
     this.#timer = setInterval(() => void this.look(), CHECK_MS).unref();
-    // After the clock was set, the certificate may be invalid, and clients cannot wait for the timer.
+    // After an expiry or a step of the clock, clients cannot wait for the timer.
     server.prependListener('connection', () => {
-      if (Math.abs(Date.now() - this.#refreshedMs) > 2 * CHECK_MS) this.refresh();
+      const limitMs = Date.now() < this.#expiresMs ? 2 * CHECK_MS : EXPIRED_CHECK_MS;
+      if (Math.abs(Date.now() - this.#refreshedMs) > limitMs) this.refresh();
     });
     // A client's chain with a bad signature leaves an error in OpenSSL's queue, which would reset a
     // TLS 1.2 connection at the next read. This call clears the queue.
@@ -127,6 +132,7 @@ export class ListenerTls {
       if (next === undefined && isTrustNew) this.#server?.setSecureContext(this.options);
       if (next !== undefined) {
         this.#identity = next;
+        this.#expiresMs = chainExpiry(next);
         // A new context inherits nothing, so all options are passed again.
         this.#server?.setSecureContext(this.options);
         this.#logged.clear();
@@ -279,4 +285,9 @@ function warningsFor(
   else if (endsMs - nowMs < (endsMs - beginsMs) * OVERDUE_FRACTION)
     warnings.push(['expires soon', { ends: validTo }, { blocksClients: false }]);
   return warnings;
+}
+
+function chainExpiry({ cert }: TlsIdentity): number {
+  const chain = fromPem(cert).filter(({ label }) => label === 'CERTIFICATE');
+  return Math.min(...chain.map(({ der }) => Date.parse(new X509Certificate(der).validTo)));
 }

@@ -73,8 +73,7 @@ for (const [first, crossMs, oldRootMs] of [
 test('a cross-signed default chain caps nothing, and the other takes over at its end', async () => {
   const cross = certify('root', 'old', END_MS);
   const node = await startWith(pemOf(ISSUING, cross, certify('old', 'old'), ROOT));
-  // The TLS listeners notice a step this large without their timer.
-  setClock(END_MS - 5 * MINUTE_MS);
+  setClock(END_MS - 2000);
   await node.restart();
   assert.match((await channelsOf(node))(cross), 'chain cert cert/full cacerts tls/acme');
   assert.ok((await order(node)).leaf.notAfterMs > END_MS + DAY_MS);
