@@ -1,25 +1,22 @@
 // A node whose default chain expires during a move to a new root.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { standingOf } from '../../../core/features/ca/standing.ts';
 import { fromPem } from '../../../io/pki/pem.ts';
 import { formatIssuer, parseCertificate } from '../../../io/pki/x509/certificate.ts';
-import { floorToSecond } from './authority/profile.ts';
-import { certify, pemOf } from './authority/testing/pki.ts';
+import { setClock } from '../../testing/clock.ts';
+import { fixSuite } from '../../testing/fixes.ts';
+import { certify, day, pemOf } from './authority/testing/pki.ts';
 import { issuerStandings } from './issuers.ts';
 import { type Host, withHost } from './testing/host.ts';
 
-const realNow = Date.now;
-test.after.each(() => {
-  Date.now = realNow;
-});
+const test = fixSuite();
 
 /** Starts a move from a root that is about to expire. Returns that time. */
 async function startMove(host: Host, pathLength: number): Promise<number> {
-  // The step of the clock must be too small for the node to distrust it.
-  const notAfterMs = floorToSecond(Date.now() + 25_000);
+  setClock(day(0));
+  const notAfterMs = day(1);
   const root = certify('Old', { notAfterMs, pathLength });
   const issuing = certify('CA', { by: root, notAfterMs });
   mkdirSync(host.path('ca'));
@@ -33,8 +30,7 @@ async function startMove(host: Host, pathLength: number): Promise<number> {
 }
 
 async function advanceTo(host: Host, atMs: number): Promise<void> {
-  const stepMs = Math.max(0, atMs - realNow());
-  Date.now = () => realNow() + stepMs;
+  setClock(atMs);
   await host.node.caWatch.refresh();
 }
 
@@ -85,7 +81,7 @@ test('the default chain returns when a clock that was ahead is corrected', () =>
     const expiryMs = await startMove(host, 2);
     await advanceTo(host, expiryMs);
     assert.is(await servedRoot(host), 'new');
-    Date.now = () => expiryMs - 1;
+    setClock(expiryMs - 1);
     assert.is(await servedRoot(host), 'old');
   }));
 
