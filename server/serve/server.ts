@@ -7,6 +7,7 @@
 import { SCHEMA } from '../../core/modules.ts';
 import { isAbsent, missingCa } from '../features/ca/existing.ts';
 import { defaultFirst } from '../features/ca/settings/cas.ts';
+import { emptyStartError } from '../features/journal/empty-start.ts';
 import { awaitStore, logSqliteDriver, warnIfStartHangs } from '../node/store.ts';
 import { NodeListeners } from './listeners.ts';
 import { type NodeOptions, ServerNode } from './node.ts';
@@ -29,6 +30,8 @@ export class Server {
     const cancelWarning = warnIfStartHangs(store, log);
     try {
       logSqliteDriver(store, log);
+      const refusal = await emptyStartError(loaded.config, await store.meta());
+      if (refusal !== undefined) throw refusal;
       return new Server(await ServerNode.open({ ...options, store }), cancelWarning);
     } catch (error) {
       cancelWarning();

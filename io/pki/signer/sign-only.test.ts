@@ -16,6 +16,7 @@ import { openCa } from '../../../server/features/ca/authority/testing/open-ca.ts
 import { serialFingerprints } from '../../../server/features/ca/issuers.ts';
 import { plainConfig } from '../../../server/features/ca/plain-config.ts';
 import { openSecret } from '../../../server/features/cluster/node-secret.ts';
+import { emptyStartError } from '../../../server/features/journal/empty-start.ts';
 import { openStore } from '../../../server/node/store.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
@@ -42,8 +43,9 @@ async function start() {
   try {
     const { authorities } = await openAuthorities(config, store, log);
     const secret = await openSecret(config, store, authorities, log);
+    const metadata = await store.meta();
     await secret.remember(store, log);
-    return { secret, serials: serialFingerprints(authorities) };
+    return { secret, serials: serialFingerprints(authorities), metadata };
   } finally {
     await store.close();
   }
@@ -84,6 +86,14 @@ function suite(): void {
     configure(token.signOnlyUri('issuing'));
     writeSecretFile(SECRET, { secret: ClusterSecret.of(randomBytes(32)), caKeyIds: [] });
     assert.match(await failure(start()), 'the cluster secret of a different CA');
+  });
+
+  test('a generated secret blocks a start on an empty database, but not on its own', async () => {
+    await createCa();
+    // The database as it is if the start fails right after generating the secret.
+    const { metadata } = await start();
+    assert.is(await emptyStartError(configAt(), metadata), undefined);
+    assert.match(String(await emptyStartError(configAt(), new Map())), 'has run before');
   });
 
   test('a node of an existing cluster generates neither a secret nor a CA', async () => {

@@ -29,6 +29,9 @@ import { clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';
 /** The metadata entry with the fingerprint of the secret that the database was last used with. */
 export const SECRET_FINGERPRINT = 'cluster-secret';
 
+/** The metadata entry which shows that a start on this database has generated the secret's file. */
+export const GENERATED_SECRET = 'generated-secret';
+
 export const MAKE_WRITABLE: string =
   'make its directory writable, or set [server] cluster_secret_file to a writable path';
 
@@ -134,7 +137,7 @@ export class NodeSecret {
 /** Picks the saved secret, or else a CA key's. Rejects with an OperatorError that names the fix. */
 export async function openSecret(
   config: Config,
-  store: Pick<Store, 'meta'>,
+  store: Pick<Store, 'meta' | 'commit'>,
   authorities: Authorities,
   log: Log,
 ): Promise<NodeSecret> {
@@ -170,7 +173,10 @@ export async function openSecret(
     });
   }
   const secret = new NodeSecret(target, { secret: firstSecret(key), caKeyIds }, config.ca);
-  if (!hasStableSeed(key)) saveGenerated(secret, log);
+  if (hasStableSeed(key)) return secret;
+  // If this start fails, the next must not take the file for a sign of lost data.
+  await store.commit({ records: [], forget: [], meta: new Map([[GENERATED_SECRET, '1']]) });
+  saveGenerated(secret, log);
   return secret;
 }
 

@@ -34,6 +34,7 @@ import { type CaConfig, clusterSecretFile, defaultFirst } from '../ca/settings/c
 import { ownNameWarnings, type StartWarning, startWarnings } from '../ca/start-warnings.ts';
 import { type CaDatabase, peekCaDatabase } from '../ca/stored.ts';
 import { requireKnownSecret } from '../cluster/node-secret.ts';
+import { emptyStartError } from '../journal/empty-start.ts';
 import type { CheckReport } from './check-report.ts';
 import { isCredential } from './systemd/system.ts';
 
@@ -49,6 +50,8 @@ export async function checkCas(
   const saved = checkSecret(config, report);
   const { onDisk, readable } = readFiles(config, report, nowMs);
   if (stored === undefined) return undefined;
+  const refusal = await emptyStartError(config, stored.metadata);
+  if (refusal !== undefined) report.fail(DATABASE, refusal);
   const secret = saved ?? derivedSecret(config, onDisk);
   const authorities = new Map<string, OpenedCa>();
   for (const ca of readable) {

@@ -40,12 +40,17 @@ export class CheckReport {
       return step();
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error;
-      const found = blame(settings, { message: error.problem, fix: adviceText(error) }, error.file);
-      const { hasCredentials } = this.#options;
-      if (!needsCredential(error) || hasCredentials === false) this.errors.push(found);
-      else if (hasCredentials === undefined) this.warnings.push(found);
+      this.fail(settings, error);
       return fallback;
     }
+  }
+
+  /** Reports why the start would fail. */
+  fail(settings: Settings, error: OperatorError): void {
+    const found = blame(settings, { message: error.problem, fix: adviceText(error) }, error.file);
+    const { hasCredentials } = this.#options;
+    if (!needsCredential(error) || hasCredentials === false) this.errors.push(found);
+    else if (hasCredentials === undefined) this.warnings.push(found);
   }
 }
 

@@ -1,0 +1,129 @@
+import { existsSync, globSync, mkdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { FileNode } from '../cluster/testing/file-node.ts';
+
+const REFUSAL = /has run before, but the database .* is empty/s;
+
+test.after.each(() => FileNode.stopAll());
+
+function filesOf(node: FileNode, pattern: string): readonly string[] {
+  const files = globSync(join(node.data, pattern));
+  assert.ok(files.length > 0, `the node must have ${pattern}`);
+  return files;
+}
+
+function remove(node: FileNode, ...patterns: readonly string[]): void {
+  for (const pattern of patterns) for (const file of filesOf(node, pattern)) rmSync(file);
+}
+
+async function stoppedNode(edit: (text: string, node: FileNode) => string = (text) => text) {
+  const node = await FileNode.create();
+  node.edit((text) => edit(text, node));
+  await node.start();
+  await node.stop();
+  return node;
+}
+
+function single(text: string): string {
+  return text.slice(0, text.indexOf('[gossip]'));
+}
+
+/** Starts twice, because a refused start must not lift the guard. */
+async function assertRefused(node: FileNode): Promise<void> {
+  for (let attempt = 0; attempt < 2; attempt++) {
+    const { code, err } = await node.run('config', 'check');
+    assert.not.equal(code, 0);
+    assert.match(err.replaceAll(/\s+/g, ' '), REFUSAL);
+    assert.match(await node.launch().then(() => 'it started', String), REFUSAL);
+  }
+}
+
+async function assertStarts(node: FileNode): Promise<void> {
+  const { code, err } = await node.run('config', 'check');
+  assert.is(code, 0, err);
+  await node.start();
+}
+
+for (const [kind, edit] of Object.entries({
+  'a single node': single,
+  'a cluster node without peers': (text: string) => text,
+})) {
+  test(`${kind} does not start without its database and journal`, async () => {
+    const node = await stoppedNode(edit);
+    remove(node, 'akamu.db*', 'ca/journal-*');
+    await assertRefused(node);
+    const secret = join(node.data, 'ca/cluster-secret.pem');
+    renameSync(secret, `${secret}.old`);
+    await assertStarts(node);
+  });
+}
+
+test('a truncated database and a truncated journal count as lost', async () => {
+  const node = await stoppedNode(single);
+  for (const file of filesOf(node, '{akamu.db*,ca/journal-*}')) truncateSync(file);
+  await assertRefused(node);
+});
+
+test('a journal counts only while its volume is there', async () => {
+  const node = await stoppedNode((text, { data }) => {
+    mkdirSync(join(data, 'journal'), { recursive: true });
+    return `${single(text)}[server]\njournal_dir = "${data}/journal"\n`;
+  });
+  const volume = join(node.data, 'journal');
+  remove(node, 'akamu.db*');
+  renameSync(volume, `${volume}.away`);
+  await assertRefused(node);
+  mkdirSync(volume);
+  await assertRefused(node);
+  renameSync(`${volume}.away`, volume);
+  await assertStarts(node);
+});
+
+test("another node's journal does not count", async () => {
+  const [first, second] = [await stoppedNode(), await FileNode.create()];
+  second.edit((text) => text.replaceAll(`${second.data}/ca`, `${first.data}/ca`));
+  await assertRefused(second);
+});
+
+test('a node that has lost only its database or only its journal starts', async () => {
+  const node = await stoppedNode();
+  for (const lost of ['akamu.db*', 'ca/journal-*']) {
+    remove(node, lost);
+    await assertStarts(node);
+    await node.stop();
+  }
+});
+
+test('a node with a peer or existing_cluster starts, and waits for the data', async () => {
+  const peer = await FileNode.create();
+  for (const setting of [`peers = ["${peer.url}"]`, 'existing_cluster = true']) {
+    const node = await stoppedNode();
+    remove(node, 'akamu.db*', 'ca/journal-*');
+    node.edit((text) => text + setting);
+    await node.launch();
+    await node.until('wait', () => /^waiting/.test(node.server.engine.unreadyReason ?? ''));
+  }
+});
+
+test('a first start that has failed after saving the secret does not block the next', async () => {
+  const [running, node] = [await (await FileNode.create()).start(), await FileNode.create()];
+  const { text } = node;
+  node.edit(() => text.replace(new URL(node.url).host, new URL(running.url).host));
+  assert.ok(await node.launch().catch((error: unknown) => error));
+  await node.stop();
+  assert.ok(existsSync(join(node.data, 'ca/cluster-secret.pem')));
+  for (const file of globSync(join(node.data, 'ca/journal-*'))) rmSync(file);
+  node.edit(() => text);
+  await assertStarts(node);
+});
+
+test('the secret of another CA is no evidence', async () => {
+  const [other, node] = [await stoppedNode(), await stoppedNode()];
+  remove(node, 'akamu.db*', 'ca/journal-*');
+  renameSync(join(other.data, 'ca/cluster-secret.pem'), join(node.data, 'ca/cluster-secret.pem'));
+  await assertStarts(node);
+});
+
+test.run();
