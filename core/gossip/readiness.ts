@@ -10,8 +10,8 @@
 // A `strict` node that is cut off from its peers also sends clients elsewhere (`clientService`). Its
 // operators must be able to repair the cluster, so for them it stays ready.
 // Invariant: the state changes only by the table, during a step of the node, and never by being
-// read. Silent peers hold up a node that has served before only for a bounded time. A new node that
-// knows of data serves without it only if an operator says so.
+// read. Silent peers hold up a node that has served before only for a bounded time. A new node
+// serves without a peer that may have data only if an operator says so.
 
 import { assert } from '../lib/assert.ts';
 import type { Transitions } from '../lib/transitions.ts';
@@ -124,7 +124,7 @@ export interface InitialSync {
   readonly knowsOfData: boolean;
   /** The peers that it has completed a sync with. */
   readonly synced: ReadonlySet<string>;
-  /** Two intervals have passed since its start or, for a new node, since its first sync. */
+  /** Two intervals have passed since its start. */
   readonly hasTimedOut: boolean;
   /** The peers that have a backlog for it, unless the transfer has stalled (bootstrap/backlog.ts). */
   readonly sources: readonly { readonly peer: string; readonly isUp: boolean }[];
@@ -132,7 +132,7 @@ export interface InitialSync {
 
 export type KnownPeers = Pick<
   MembershipView,
-  'peers' | 'unknownUrls' | 'urlOf' | 'isPassive' | 'isLoaded'
+  'peers' | 'unknownUrls' | 'indirectUrls' | 'urlOf' | 'isPassive' | 'isLoaded'
 >;
 
 /**
@@ -145,13 +145,15 @@ export function isInitialSyncDone(sync: InitialSync, membership: KnownPeers): bo
   if (knowsOfData) return false;
   // Until they are loaded, it can look as if there were no members to wait for.
   if (!membership.isLoaded && !membership.isPassive) return false;
+  const hasMetAll = awaitedUrls(synced, membership).length === 0;
+  // No timeout applies, because a silent peer may hold the only copy of the revocations.
+  if (!wasEstablished) return hasMetAll;
   // The timeout is for silence, not for a backlog. Nor is a sync with another peer enough while the
   // source is up, because that peer may have been away too. A backlog after a complete sync is new
   // writes, which a busy cluster never runs out of.
   const unsynced = sources.filter(({ peer }) => !synced.has(peer));
-  if (wasEstablished && unsynced.some(({ isUp }) => isUp || synced.size === 0)) return false;
-  if (wasEstablished && synced.size > 0) return true;
-  return hasTimedOut || awaitedUrls(synced, membership).length === 0;
+  if (unsynced.some(({ isUp }) => isUp || synced.size === 0)) return false;
+  return synced.size > 0 || hasTimedOut || hasMetAll;
 }
 
 /**
@@ -163,10 +165,9 @@ export function awaitedUrls(
   membership: KnownPeers,
 ): readonly string[] {
   if (membership.isPassive) return [];
-  const members = membership.peers.filter((peer) => !synced.has(peer));
-  return [
-    ...new Set([...membership.unknownUrls, ...members.map((peer) => membership.urlOf(peer))]),
-  ];
+  const { peers, unknownUrls, indirectUrls } = membership;
+  const members = peers.filter((peer) => !synced.has(peer)).map((peer) => membership.urlOf(peer));
+  return [...new Set([...unknownUrls, ...indirectUrls, ...members])];
 }
 
 /** What only the host knows. Each text is a reason not to be ready. */

@@ -3,7 +3,6 @@
 
 import type { IncomingMessage, Server } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
-import { statusLifetimeMs } from '../../core/features/acme/certificates/crl.ts';
 import { ACME_LIMITS } from '../../core/features/acme/limits.ts';
 import { caById } from '../../core/features/ca/policy.ts';
 import { drain, endKeepAlive } from '../../io/http/listen.ts';
@@ -186,8 +185,7 @@ function publicRoutes(node: ServerNode): Routes {
   };
   const ocsp = new OcspResponses({
     authorities,
-    validityMs: (id) =>
-      statusLifetimeMs(engine.running?.node.context, caById(node.policy, id) ?? node.policy.cas[0]),
+    validityMs: (id) => (caById(node.policy, id) ?? node.policy.cas[0]).crlNextUpdateMs,
     rootKeyFile: (id) => config.ca.find((ca) => ca.id === id)?.rootKeyFile,
     keyAccess: (id) => config.ca.find((ca) => ca.id === id),
     answer: engine.answer,

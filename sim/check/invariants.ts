@@ -23,8 +23,6 @@ export const SYMPTOMS = {
     'Clients of {node} would find their accounts unknown, and revoked certificates missing from CRLs.',
   'a new node never serves without data that it knows of':
     'An operator would see {node} as healthy, although it lacks accounts and revocations.',
-  'a node that began without a peer signs only short-lived CRLs':
-    'Relying parties would keep a CRL from {node} that may lack revocations, for a day.',
 
   // Cost
   'a repair fetches only the records that differ':

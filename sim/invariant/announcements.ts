@@ -1,11 +1,9 @@
 // Checks that once faults have stopped, every node's record says which protocol version it speaks
-// and which shared settings and name it has. Gates and the settings check rely on nothing else. It
-// must also no longer list a running member as missing, which would keep all CRLs short-lived.
+// and which shared settings and name it has. Gates and the settings check rely on nothing else.
 // Detects: an announcement that an upgrade, a reload, a restore or a copied disk has left stale.
 // Misses: a stale announcement while faults last.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
-import { readMissingPeers } from '../../core/gossip/bootstrap/missing-peers.ts';
 import { readAnnouncement } from '../../core/gossip/versions/announcements.ts';
 import { type Checker, on } from '../check/checker.ts';
 import { hasFeature, protocolOf } from '../world/release.ts';
@@ -28,12 +26,6 @@ export function announcements(): Checker {
             reason: `n${misled.index} has a stale announcement of n${node.index}`,
             records: [`node/${node.id}`],
           };
-        const missing = cluster.find((other) => isListedAsMissing(node, other));
-        if (missing)
-          return {
-            reason: `n${node.index} still announces n${missing.index} as missing`,
-            records: [`node/${node.id}`],
-          };
       }
       return undefined;
     },
@@ -46,11 +38,4 @@ function isKnownTo({ disk }: NodeView, { id, release, policy }: NodeView): boole
   );
   if (policy.label && label?.name !== policy.label.name) return false;
   return protocol === protocolOf({ release }) && sameJson(settings, policy.fingerprints ?? {});
-}
-
-function isListedAsMissing({ disk, id, node }: NodeView, other: NodeView): boolean {
-  const record = disk.get('node', id);
-  const membership = node?.context.gossip?.membership;
-  if (record === undefined || !membership?.peers.includes(other.id)) return false;
-  return readMissingPeers(record).includes(membership.urlOf(other.id));
 }

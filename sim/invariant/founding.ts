@@ -1,7 +1,6 @@
 // Checks a new node that becomes ready although no established peer has sent it everything. Unless
 // an operator told it to, it must not know of any data, and must have waited for each listed peer.
-// Its CRLs must then be short-lived until those peers have answered.
-// Misses: the CRLs of nodes that copy from it, and of its later processes.
+// Misses: a peer that only another new node lists.
 
 import type { Dot } from '../../core/crdt/record.ts';
 import { isJsonObject } from '../../core/lib/json.ts';
@@ -17,15 +16,11 @@ import { isDisplaced } from './history.ts';
 
 const WAITS = 'a new node waits for every listed peer';
 const KNOWS = 'a new node never serves without data that it knows of';
-const SHORT_CRLS = 'a node that began without a peer signs only short-lived CRLs';
-const WAIT_INTERVALS = 2;
-const SHORT_MS = 3_600_000;
 /** More records than nodes exchange when they meet. */
 const DOWNLOAD_RECORDS = 25;
 
 /** A process that started with a new database, until something has ended the check. */
 interface NewNode {
-  bootMs?: number;
   isReady: boolean;
   /** The machines of its listed peers that have not sent it a complete delta. */
   readonly silent: Set<number>;
@@ -44,7 +39,7 @@ export function founding(): Checker {
     },
     step: (step, world) => {
       const at = processes.get(step.node);
-      if (at === undefined || follow(at, step, world)) return at && judgeStep(at, step, world);
+      if (at === undefined || follow(at, step, world)) return at && judgeStep(at, step.node, world);
       processes.delete(step.node);
       return undefined;
     },
@@ -58,8 +53,7 @@ export function founding(): Checker {
 
 /** Returns false once the node may have all the data, or an operator has intervened. */
 function follow(at: NewNode, step: Observed<'step'>, { nodes }: WorldView): boolean {
-  const { input, now } = step;
-  at.bootMs ??= now.monoMs;
+  const { input } = step;
   if (input.kind === 'command' && input.command.kind === 'stop-waiting') return false;
   const delta = deltaIn(input);
   const sender = 'from' in input ? input.from : 'peer' in input ? input.peer : undefined;
@@ -77,38 +71,19 @@ function follow(at: NewNode, step: Observed<'step'>, { nodes }: WorldView): bool
   return true;
 }
 
-function judgeStep(at: NewNode, step: Observed<'step'>, world: WorldView): Finding | undefined {
-  const { node, now, effects } = step;
+function judgeStep(at: NewNode, node: number, world: WorldView): Finding | undefined {
+  if (at.isReady || !world.nodes[node]!.isReady) return undefined;
+  at.isReady = true;
+  world.judged();
+  if (isJoiner(node, world.options))
+    return nodeFinding(world, KNOWS, node, 'was invited, and is ready without any data');
   // A machine that is gone may no longer be listed.
-  const awaited = () => {
-    return world.cluster.find(({ index, id }) => {
-      // A clone is known under another URL, and changes the URL of its source.
-      return (
-        at.silent.has(index) && ![id, world.nodes[node]!.id].some((one) => isDisplaced(one, world))
-      );
-    });
-  };
-  if (!at.isReady && world.nodes[node]!.isReady) {
-    at.isReady = true;
-    world.judged();
-    if (isJoiner(node, world.options))
-      return nodeFinding(world, KNOWS, node, 'was invited, and is ready without any data');
-    const waitedMs = now.monoMs - at.bootMs!;
-    const peer = waitedMs < WAIT_INTERVALS * world.options.gossipIntervalMs && awaited();
-    if (peer)
-      return nodeFinding(
-        world,
-        WAITS,
-        node,
-        `is ready after ${waitedMs} ms, without n${peer.index}`,
-      );
-  }
-  const isLong = effects.some((effect) => {
-    return effect.kind === 'build-crl' && effect.nextUpdateMs > now.wallMs + SHORT_MS;
+  const peer = world.cluster.find(({ index, id }) => {
+    // A clone is known under another URL, and changes the URL of its source.
+    const isCloned = [id, world.nodes[node]!.id].some((one) => isDisplaced(one, world));
+    return at.silent.has(index) && !isCloned;
   });
-  const peer = isLong && awaited();
-  if (!peer) return undefined;
-  return nodeFinding(world, SHORT_CRLS, node, `signs a long-lived CRL without n${peer.index}`);
+  return peer && nodeFinding(world, WAITS, node, `is ready without any data of n${peer.index}`);
 }
 
 function judgeDownload(

@@ -138,11 +138,10 @@ class Process implements Judge {
   }
 
   #firstContactError(): string | undefined {
-    const { answered, links, gossip } = this.#traffic;
+    const { answered, links } = this.#traffic;
     const { wasReady, loggedContacts } = this.#past;
     if (loggedContacts > 0 || !wasReady || !answered?.isExhausted || !links.includes(answered))
       return undefined;
-    if (gossip.missingPeers.length > 0) return undefined;
     return `has all the data of ${answered.peer} and is ready, but has not logged its first contact`;
   }
 

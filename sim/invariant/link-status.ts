@@ -113,7 +113,7 @@ class Process implements Judge {
       difference('the last sync', gossip.syncedMonoMs, now.monoMs) ??
       (isJsonObject(complete) ? this.#vectorError(peer, complete['vector']) : undefined) ??
       (isSettled
-        ? (difference('the clock', clockMs, wallMs) ?? this.#backlogError(peer))
+        ? (difference('the clock', clockMs, wallMs) ?? this.#backlogError())
         : undefined) ??
       (clockMs
         ? difference('the skew', gossip.skewMsOf(peer, now), clockMs - now.wallMs)
@@ -122,11 +122,9 @@ class Process implements Judge {
   }
 
   /** A node misses nothing of a peer that has just had nothing for it. */
-  #backlogError(peer: string): Mismatch {
+  #backlogError(): Mismatch {
     const { gossip, context, links } = this.#traffic;
-    const isMissing = gossip.missingPeers.includes(gossip.membership.urlOf(peer));
-    if (isMissing || !links.every(({ isExhausted }) => isExhausted))
-      return difference('missing', isMissing, false);
+    if (!links.every(({ isExhausted }) => isExhausted)) return undefined;
     return (
       difference('synced', gossip.isSynced, true) ??
       difference('backlogged', gossip.servesIncompleteData(context), false)

@@ -133,6 +133,7 @@ function servesEarly(): readonly Patch[] {
     peers: [],
     urlOf: () => '',
     unknownUrls: [],
+    indirectUrls: [],
     isPassive: true,
     isLoaded: true,
   };

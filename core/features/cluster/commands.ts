@@ -211,8 +211,9 @@ export function stopWaiting(tx: Transaction, cluster: Gossip, _: unknown, by: st
   if (!cluster.awaitsData(tx)) return NOT_WAITING;
   if (cluster.source !== undefined || !membership.isLoaded) return STILL_PROGRESSING;
   audit(tx, { kind: 'wait-abandoned', by });
+  const { missingPeers } = cluster;
   tx.gossip({ kind: 'stop-waiting' });
-  return done({ missingPeers: cluster.missingPeers });
+  return done({ missingPeers });
 }
 
 /** The member that has taken over a node's URL. Its host must keep the CA key. */

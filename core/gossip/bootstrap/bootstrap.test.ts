@@ -13,6 +13,7 @@ function peerState(peers: readonly string[], unknown: number): Parameters<Bootst
     peers,
     unknownUrls: Array(unknown).fill('http://x'),
     urlOf: (node) => `http://${node}`,
+    indirectUrls: [],
     isPassive: false,
     isLoaded: true,
   };
@@ -34,7 +35,7 @@ test('an equally new peer does not count as up to date while others may still ap
   const bootstrap = new Bootstrap(SCHEMA, 15 * SECOND);
   bootstrap.noteSynced('b', false, 0);
   assert.is(bootstrap.advance(false, peerState(['b'], 1), 29 * SECOND), false);
-  assert.is(bootstrap.advance(false, peerState(['b'], 1), 30 * SECOND), true, 'nobody has come');
+  assert.is(bootstrap.advance(false, peerState(['b'], 1), 1e9), false, 'after the timeout');
 });
 
 test('new nodes start serving together once all have made contact', () => {
@@ -88,11 +89,11 @@ test('readiness is checked on contact with a peer and when the wait times out', 
     bootstrap.scheduleCheck(monoMs);
     return bootstrap.nextMonoMs;
   };
-  assert.is(look(0), Number.POSITIVE_INFINITY, 'it waits for somebody to come');
+  assert.is(look(0), 30 * SECOND);
   bootstrap.noteSynced('b', false, 5 * SECOND);
   assert.is(bootstrap.nextMonoMs, 5 * SECOND);
-  assert.is(look(5 * SECOND), 35 * SECOND);
-  assert.is(look(35 * SECOND), Number.POSITIVE_INFINITY);
+  assert.is(look(5 * SECOND), 30 * SECOND);
+  assert.is(look(30 * SECOND), Number.POSITIVE_INFINITY);
 });
 
 test('first contact with a peer counts only once', () => {

@@ -6,7 +6,7 @@ import { hasUnfinishedTransfer, type ReplicaState } from '../../crdt/replica.ts'
 import type { Schema } from '../../crdt/schema.ts';
 import { type InitialSync, isInitialSyncDone, type KnownPeers } from '../readiness.ts';
 
-/** How many intervals a node waits for a peer that may know more. */
+/** How many intervals a restarted node waits for silent peers, and a new one before it warns. */
 const TIMEOUT_INTERVALS = 2;
 
 /** Whether a new node holds an unfinished download: its own, or a copy of another new node's. */
@@ -20,10 +20,10 @@ export class Bootstrap {
   readonly #counts: { [name: string]: number } = {};
   readonly #synced = new Set<string>();
   #isOver = false;
-  #startMonoMs: number | undefined;
-  #firstMonoMs: number | undefined;
+  #endMonoMs: number | undefined;
   #wasEstablished: boolean | undefined;
   #nextMonoMs = 0;
+  #hasWarned = false;
 
   constructor(schema: Schema, intervalMs: number) {
     this.#schema = schema;
@@ -43,7 +43,7 @@ export class Bootstrap {
 
   /** Schedules the next check for the timeout or a stall. A first sync with a peer brings it forward. */
   scheduleCheck(monoMs: number, stallMonoMs = 0): void {
-    const endMonoMs = this.#waitingSinceMonoMs + this.#timeoutMs;
+    const endMonoMs = this.#endMonoMs ?? Number.POSITIVE_INFINITY;
     const isWaiting = this.#wasEstablished && !this.#isOver;
     const times = isWaiting ? [endMonoMs, stallMonoMs] : [endMonoMs];
     this.#nextMonoMs = Math.min(...times.filter((each) => each > monoMs));
@@ -74,7 +74,6 @@ export class Bootstrap {
   /** Notes a complete sync with a peer. Returns true if it is the first in this process. */
   noteSynced(peer: string, isEstablished: boolean, monoMs: number): boolean {
     if (isEstablished && !this.#wasEstablished) this.#isOver = true;
-    this.#firstMonoMs ??= monoMs;
     if (this.#synced.has(peer)) return false;
     this.#synced.add(peer);
     this.#nextMonoMs = monoMs;
@@ -115,21 +114,23 @@ export class Bootstrap {
     knowsOfData = false,
     sources: InitialSync['sources'] = [],
   ): boolean {
-    this.#startMonoMs ??= monoMs;
+    this.#endMonoMs ??= monoMs + this.#timeoutMs;
     this.#wasEstablished ??= isEstablished;
     const sync = {
       wasEstablished: this.#wasEstablished,
       knowsOfData,
       synced: this.#synced,
       sources,
-      hasTimedOut: monoMs - this.#waitingSinceMonoMs >= this.#timeoutMs,
+      hasTimedOut: monoMs >= this.#endMonoMs,
     };
     this.#isOver ||= isInitialSyncDone(sync, membership);
     return this.#isOver;
   }
 
-  get #waitingSinceMonoMs(): number {
-    const sinceMonoMs = this.#wasEstablished ? this.#startMonoMs : this.#firstMonoMs;
-    return sinceMonoMs ?? Number.POSITIVE_INFINITY;
+  /** Returns true once if the wait outlasts the timeout. Call it after `advance`. */
+  takeOverdue(monoMs: number): boolean {
+    if (this.#isOver || this.#hasWarned) return false;
+    this.#hasWarned = monoMs >= this.#endMonoMs!;
+    return this.#hasWarned;
   }
 }

@@ -41,7 +41,7 @@ export const NODE = kind('node', {
     announcement: field.opaque(),
     /** See aliases.ts. */
     aliases: field.opaque(),
-    /** See missing-peers.ts. */
+    /** No longer written, but stored records have it. */
     missing: field.opaque(),
   },
   journal: {

@@ -63,6 +63,7 @@ export type MembershipView = Pick<
   | 'successorOf'
   | 'unidentified'
   | 'unknownUrls'
+  | 'indirectUrls'
   | 'nodeAt'
   | 'urlOf'
   | 'urlsOf'
@@ -122,6 +123,7 @@ export class Membership {
       options.protocol ?? PROTOCOL,
       intervalMs,
     );
+    this.announcements.setPeers(peers);
   }
 
   get self(): NodeDescriptor {
@@ -186,8 +188,18 @@ export class Membership {
 
   /** The unidentified URLs that may belong to a node whose record is not here. */
   get unknownUrls(): readonly string[] {
+    return this.#unknownAmong(this.unidentified);
+  }
+
+  /** The same for the URLs that only members list. Their nodes may have data that those lack. */
+  get indirectUrls(): readonly string[] {
+    const listed = new Set(this.peers.flatMap((peer) => this.announcements.of(peer).peers ?? []));
+    return this.#unknownAmong([...listed].filter((url) => !this.#urls.has(url)));
+  }
+
+  #unknownAmong(urls: readonly string[]): readonly string[] {
     const advertised = [this.#self, ...this.members.values()].map(({ url }) => url);
-    return this.unidentified.filter((url) => {
+    return urls.filter((url) => {
       // A known node that used to be there does not account for an unknown one.
       const nodes = this.announcements.aliases.nodesAt(url);
       if (nodes.length > 0) return !nodes.every((node) => this.#isKnown(node));
@@ -403,6 +415,7 @@ export class Membership {
   /** Replaces the configured URLs. */
   configure(urls: readonly string[]): void {
     this.#configured = urls;
+    this.announcements.setPeers(urls);
     this.#urls.configure(
       this.#hasDiscovery
         ? discoverUrls(urls, this.#self, this.members.values(), this.#retiredUrls)

@@ -1,7 +1,6 @@
 // What each node announces in its `node` record: the protocol version that it speaks, the version
 // whose gates have opened, the fingerprints of its shared settings, its name and release, its
-// aliases (aliases.ts) and its missing peers (missing-peers.ts). Earlier releases store and forward
-// these fields unread.
+// configured peers and its aliases (aliases.ts). Earlier releases store and forward these unread.
 // Invariant: an announcement that is missing or no longer true gets corrected. A node rewrites its
 // own after an upgrade, a reload or a restore. An older node cannot, so the first peer that gets a
 // message from it does.
@@ -12,11 +11,10 @@ import { LATTICES, last, registerValue } from '../../crdt/lattice.ts';
 import type { StoredRecord } from '../../crdt/record.ts';
 import { count, dictionary, matching } from '../../crdt/shape.ts';
 import { isJsonObject, type Json } from '../../lib/json.ts';
-import { MissingPeers } from '../bootstrap/missing-peers.ts';
 import type { Fingerprints, NodeLabel, RecordReader } from '../contract.ts';
 import type { Effects } from '../effects.ts';
 import { Aliases } from '../members/aliases.ts';
-import { NODE } from '../members/descriptor.ts';
+import { isNodeUrl, NODE } from '../members/descriptor.ts';
 import { readProtocol } from './protocol.ts';
 
 export type Announcement = {
@@ -27,10 +25,14 @@ export type Announcement = {
   readonly label?: NodeLabel;
   /** Its config has `existing_cluster`. This is the name on the wire. */
   readonly isInvited?: true;
+  /** The URLs that its config lists. A new node that meets it waits for those too. */
+  readonly peers?: readonly string[];
 };
 
 export const NODE_NAME: RegExp = /^[A-Za-z0-9][\w.-]{0,62}$/;
 
+/** More of the longest URLs might not fit into the field. */
+const MAX_PEERS = 16;
 const UNANNOUNCED: Announcement = { protocol: 0, opened: 0, settings: {} };
 const isFingerprints = dictionary(matching(/^[!-~]{1,64}$/));
 const isName = matching(NODE_NAME);
@@ -38,7 +40,6 @@ const isVersion = matching(/^[\w.+-]{1,64}$/);
 
 export class Announcements {
   readonly aliases: Aliases = new Aliases();
-  readonly missingPeers: MissingPeers;
   readonly #self: string;
   readonly #intervalMs: number;
   readonly #recorded = new Map<string, Announcement>();
@@ -52,7 +53,6 @@ export class Announcements {
 
   constructor(self: string, protocol: number, intervalMs: number) {
     this.#self = self;
-    this.missingPeers = new MissingPeers(self);
     this.#own = { ...UNANNOUNCED, protocol };
     this.#intervalMs = intervalMs;
   }
@@ -85,7 +85,6 @@ export class Announcements {
     const { id } = record;
     const stored = NODE.stored(record, 'announcement');
     const announcement = readAnnouncement(stored);
-    this.missingPeers.observe(record);
     this.#revision++;
     this.#labels.set(id, announcement.label);
     this.open(announcement.opened);
@@ -98,6 +97,11 @@ export class Announcements {
   configure(settings: Fingerprints, label: NodeLabel | undefined): void {
     const part = { settings, ...readLabel(label) };
     if (!sameJson({ ...this.#own, ...part }, this.#own)) this.#change(part);
+  }
+
+  setPeers(urls: readonly string[]): void {
+    const peers = announcedUrls(urls);
+    if (!sameJson(peers, this.#own.peers ?? [])) this.#change({ peers });
   }
 
   setInvited(isInvited: boolean): void {
@@ -118,7 +122,7 @@ export class Announcements {
    * corrections are a round apart.
    */
   takeDue(monoMs: number): boolean {
-    if (this.aliases.takeChange() || this.missingPeers.takeChange()) return true;
+    if (this.aliases.takeChange()) return true;
     if (!this.#isStale || monoMs < this.#nextCorrectionMonoMs) return false;
     this.#isStale = false;
     this.#nextCorrectionMonoMs = monoMs + this.#intervalMs;
@@ -128,14 +132,11 @@ export class Announcements {
   /** Writes what this node announces, where its record differs. */
   publish(store: RecordReader, out: Effects): void {
     this.#write(store, out, this.#self, 'announcement', this.#own);
-    this.#writeList(store, out, 'aliases', this.aliases.announced);
-    this.#writeList(store, out, 'missing', this.missingPeers.announced);
-  }
-
-  /** Writes this node's missing peers, if it has any. Returns false if there was nothing to write. */
-  publishMissingPeers(store: RecordReader, out: Effects): boolean {
-    const { announced } = this.missingPeers;
-    return announced.length > 0 && this.#writeList(store, out, 'missing', announced);
+    const { announced } = this.aliases;
+    // A list that has always been empty needs no field.
+    const stored = store.stored({ kind: 'node', id: this.#self })?.fields['aliases'];
+    if (stored !== undefined || announced.length > 0)
+      this.#write(store, out, this.#self, 'aliases', announced);
   }
 
   /**
@@ -162,12 +163,6 @@ export class Announcements {
     this.#nextCorrectionMonoMs = 0;
   }
 
-  /** A list that has always been empty needs no field. */
-  #writeList(store: RecordReader, out: Effects, field: string, list: readonly Json[]): boolean {
-    const hasField = store.stored({ kind: 'node', id: this.#self })?.fields[field] !== undefined;
-    return (hasField || list.length > 0) && this.#write(store, out, this.#self, field, list);
-  }
-
   #write(store: RecordReader, out: Effects, id: string, field: string, value: Json): boolean {
     const { [field]: before, status } = store.stored({ kind: 'node', id })?.fields ?? {};
     if (this.#own.protocol === 0 || status === 'removed') return false;
@@ -183,14 +178,19 @@ export class Announcements {
 export function readAnnouncement(stored: Json | undefined): Announcement {
   const value = registerValue(stored);
   if (!isJsonObject(value)) return UNANNOUNCED;
-  const { opened, settings, label, isInvited } = value;
+  const { opened, settings, label, isInvited, peers } = value;
   return {
     protocol: readProtocol(value),
     opened: count(opened) ? opened : 0,
     settings: isFingerprints(settings) ? settings : {},
     ...readLabel(label),
     ...(isInvited === true && { isInvited }),
+    ...(Array.isArray(peers) && { peers: announcedUrls(peers) }),
   };
+}
+
+function announcedUrls(urls: readonly Json[]): readonly string[] {
+  return urls.filter(isNodeUrl).slice(0, MAX_PEERS);
 }
 
 function readLabel(label: Json | undefined): Pick<Announcement, 'label'> {

@@ -205,21 +205,20 @@ test('a duplicate node and incomplete data are findings', () => {
   const healthy = {
     duplicateUrl: undefined,
     servesIncompleteData: () => false,
-    missingPeers: () => [],
   };
   const codes = (change: object) =>
     replicaFindings('a', { ...healthy, ...change }).map(({ code }) => code);
   assert.equal(codes({ duplicateUrl: 'http://b' }), ['duplicate-node']);
   assert.equal(codes({ servesIncompleteData: () => true }), ['data-incomplete']);
-  assert.equal(codes({ missingPeers: () => ['http://b'] }), ['data-incomplete']);
   assert.equal(codes({}), []);
 });
 
 test('a node that waits for its data does not advise removing its peers', () => {
   const waiting = { ready: false, reason: 'waiting', awaitsData: true, source: null };
-  const change = { ...waiting, ...withPeer({ reachable: false }) };
+  const change = { ...waiting, ...withPeer({ reachable: false }), missingPeers: [PEER_B.url] };
   assert.not.match(JSON.stringify(findingsOf(change)), 'node remove');
   const { problems } = healthOf({ ...NODE_A, ...change } as ClusterStatus);
+  assert.is(problems[0]!.text, `this node is not ready: waiting (${PEER_B.url})`);
   assert.equal(
     problems.map(({ command }) => command),
     ['akamu node stop-waiting', undefined],

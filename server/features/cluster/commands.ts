@@ -220,9 +220,9 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     words: ['node', 'stop-waiting'],
     summary: "Make a new node serve without its cluster's data.",
     details: [
-      'A new node waits for a peer that has the data. Use this only if all such peers and their',
-      'backups are lost. The node then serves whatever it has downloaded: other accounts are',
-      'unknown to it, and its CRLs leave out other revocations.',
+      'A new node waits for every listed peer, unless one has the data. Use this only if the missing',
+      'peers never had data, or are lost with their backups. The node then serves whatever it has',
+      'downloaded: other accounts are unknown to it, and its CRLs leave out other revocations.',
     ],
     options: [...SERVER_OPTIONS, YES, JSON_OPTION],
     run: lazy(async () => (await import('./cli/overrides.ts')).stopWaiting),

@@ -61,8 +61,6 @@ export interface ClusterSide {
   readonly servesIncompleteData: () => boolean;
   readonly peerUrls: () => readonly string[];
   readonly peerNameAt: (url: string) => string;
-  /** The URLs of the peers that the cluster was founded without. */
-  readonly missingPeers: () => readonly string[];
   /** The shared settings and the journal's report of the peer at this URL, unvalidated. */
   readonly fetchSettings: (url: string) => Promise<unknown>;
   /** The shared settings that differ, with their values. It may call the peers that differ. */

@@ -14,7 +14,7 @@
 import { toBase64Url } from '../../../lib/bytes.ts';
 import { CRL_LABEL, pemBlock } from '../../../lib/pem.ts';
 import { CLOCK_GRACE_MS } from '../../../lib/time.ts';
-import { type Context, slot } from '../../../runtime/context.ts';
+import { slot } from '../../../runtime/context.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
 import { type CaPolicy, idsOf } from '../../ca/policy.ts';
 import type { Transaction } from '../app.ts';
@@ -33,7 +33,6 @@ import { problem } from '../web/problem.ts';
 import { requestedCa } from './ca-certificates.ts';
 import type { CrlCache } from './crl-cache.ts';
 
-const DOUBTFUL_STATUS_MS = 600_000;
 const UNAVAILABLE = { status: 503, headers: { 'Retry-After': String(ACME_LIMITS.retryAfterSecs) } };
 
 /** By CA, the number of the CRL that a request waits for. */
@@ -163,12 +162,6 @@ export function nextCrlCounter(stored: number | undefined, nowMs: number): numbe
   return Math.min(Math.max((stored ?? 0) + 1, Math.floor(nowMs / 1000)), Number.MAX_SAFE_INTEGER);
 }
 
-/** How long a CRL or an OCSP response is valid: briefly, if a missing peer may have revocations. */
-export function statusLifetimeMs(node: Context | undefined, ca: CaPolicy): number {
-  const isDoubtful = (node?.gossip?.missingPeers.length ?? 0) > 0;
-  return Math.min(ca.crlNextUpdateMs, isDoubtful ? DOUBTFUL_STATUS_MS : Infinity);
-}
-
 function order(tx: Transaction, ca: CaPolicy, lists: CrlCache): void {
   const record = tx.get('crl', ca.id) ?? { fields: {} };
   const before = CRL.read(record, 'number');
@@ -181,7 +174,7 @@ function order(tx: Transaction, ca: CaPolicy, lists: CrlCache): void {
   const thisUpdateMs = nowMs - CLOCK_GRACE_MS;
   // A CRL does not outlast its issuer's certificate, unless that has already expired.
   const leftMs = ca.validUntilMs - nowMs;
-  const lifetimeMs = Math.min(statusLifetimeMs(tx.node, ca), leftMs > 0 ? leftMs : Infinity);
+  const lifetimeMs = Math.min(ca.crlNextUpdateMs, leftMs > 0 ? leftMs : Infinity);
   tx.put(CRL, ca.id, { number, ...(shown !== undefined && { shown }) });
   lists.begin(ca.id, {
     ids: idsOf(ca),

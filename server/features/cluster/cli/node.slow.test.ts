@@ -49,7 +49,7 @@ test('an invited node whose peer is lost serves once it is told to stop waiting'
   await member.ready();
   const { code, out } = await akamu(at, 'status');
   assert.is(code, 1);
-  assert.match(out, 'may be missing data');
+  assert.match(out, 'has not been reached yet');
   assert.match((await akamu(at, 'node', 'stop-waiting')).err, 'is not waiting');
   await member.close();
 });

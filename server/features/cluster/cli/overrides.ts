@@ -21,7 +21,9 @@ export async function stopWaiting(values: OptionValues, context: Context): Promi
   const result = await callRoute(server, 'POST /admin/gossip/stop-waiting', {}, 'missingPeers');
   report(values, context, result, ({ missingPeers }) => {
     const next =
-      missingPeers.length > 0 ? '\nnext: remove or unlist the lost nodes; see: akamu status' : '';
+      missingPeers.length > 0
+        ? '\nnext: start, remove or unlist the missing nodes; see: akamu status'
+        : '';
     return `this node now serves, although its data may be incomplete${next}`;
   });
   return EXIT.ok;

@@ -79,7 +79,7 @@ export const SHARED_NAME_FIX: NextStep = {
 };
 
 const NO_SOURCE = {
-  fix: "start its peers. If all nodes that have the cluster's data are lost, run",
+  fix: 'start its peers. If they are lost or never had data, run',
   command: 'akamu node stop-waiting',
 };
 
@@ -149,8 +149,9 @@ function ownState(status: ClusterStatus): NodeState {
     return { ...self, ...outdatedSecret(node, OUTDATED_SECRET.problem, OUTDATED_SECRET.fix) };
   if (ready && hasOddSetting(status, node)) return { ...self, ...SETTINGS_DIFFER };
   if (ready) return { ...self, text: 'ready', tone: 'good' };
-  const text = `this node is not ready${reason === null ? '' : `: ${reason}`}`;
   const hasNoSource = status.awaitsData && !status.source && !status.sharedNames?.length;
+  const awaited = hasNoSource ? status.missingPeers?.join(', ') : undefined;
+  const text = `this node is not ready${reason === null ? '' : `: ${reason}`}${awaited ? ` (${awaited})` : ''}`;
   const cutOffFix = status.isCutOff && { fix: 'start or reconnect a peer' };
   const next = isolationFix(status) ?? (hasNoSource ? NO_SOURCE : cutOffFix);
   return {
