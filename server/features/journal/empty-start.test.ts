@@ -87,6 +87,23 @@ test("another node's journal does not count", async () => {
   await assertRefused(second);
 });
 
+test('a journal that would only be held does not count, but can be applied', async () => {
+  const node = await stoppedNode();
+  const [own] = filesOf(node, 'ca/journal-*');
+  renameSync(own!, own!.replace(/log$/, '1.earlier'));
+  remove(node, 'akamu.db*');
+  await assertRefused(node);
+  assert.match(await node.launch().catch(String), 'akamu journal held --apply');
+  node.edit((text) => `${text}existing_cluster = true`);
+  await node.launch();
+  await node.until('wait', () => /^waiting/.test(node.server.engine.unreadyReason ?? ''));
+  for (const command of ['journal held --apply --yes', 'node stop-waiting --yes']) {
+    const { code, err } = await node.run(...command.split(' '));
+    assert.is(code, 0, err);
+  }
+  await node.ready();
+});
+
 test('a node that has lost only its database or only its journal starts', async () => {
   const node = await stoppedNode();
   for (const lost of ['akamu.db*', 'ca/journal-*']) {

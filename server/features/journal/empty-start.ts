@@ -18,6 +18,11 @@ import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { decodeMetadata } from '../ca/stored-format.ts';
 import { GENERATED_SECRET } from '../cluster/node-secret.ts';
 
+/** A cluster node only holds a journal from another host name, and must run for that to be applied. */
+const APPLY_HELD =
+  'Otherwise set [gossip] existing_cluster = true, start the node, and run ' +
+  'akamu journal held --apply and akamu node stop-waiting';
+
 /** Why the node must not start on the database with this metadata; undefined if it may. */
 export async function emptyStartError(
   config: Config,
@@ -34,15 +39,17 @@ export async function emptyStartError(
   if (saved !== undefined && !isOfSameCa(saved.caKeyIds, caKeyIds)) return undefined;
   // A journal that is unreadable, empty or only held brings back no revocations.
   const scan = await scanJournals(location, caKeyIds).catch(() => undefined);
-  const replay = scan ? chooseSources(scan, NO_LINEAGE).replay : [];
+  const { replay = [], hold = [] } = scan ? chooseSources(scan, NO_LINEAGE) : {};
   if (replay.some(({ summary }) => summary.stamp !== undefined)) return undefined;
   if (readMarker(config, caKeyIds, () => {}) !== undefined) return undefined;
+  const lastResort =
+    config.gossip && hold.length > 0
+      ? APPLY_HELD
+      : `To start without the data and its revocations, move ${file} away`;
   return new OperatorError({
     problem:
       `this CA has run before, but the database ${databaseName(config.database)} is empty and ` +
       `${location.directories[0]} has no journal to replay, so revoked certificates would be valid again`,
-    fix:
-      "mount the node's volumes, restore a backup, or list a node that has the data in [gossip] " +
-      `peers. To start without the data and its revocations, move ${file} away`,
+    fix: `mount the node's volumes, restore a backup, or list a node that has the data in [gossip] peers. ${lastResort}`,
   });
 }

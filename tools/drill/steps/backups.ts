@@ -3,6 +3,7 @@
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { Model } from '../model.ts';
 import { CERT_FILE, KEY_FILE, KEY_PASSWORD_FILE, type Node, PASSPHRASE_FILE } from '../node.ts';
+import { eventually } from '../violation.ts';
 import { settleJournals } from './journals.ts';
 import { hasPeers, joinPeerIfStrict, removeLostMembers } from './nodes.ts';
 import { awaitSameKey } from './rollover.ts';
@@ -248,7 +249,13 @@ async function loseDatabase(context: Context): Promise<void> {
   node.deleteDatabase();
   // An empty node would wait for the peers that it once had.
   if (node.settings.gossip) node.configureGossip({ peers: [], existing_cluster: false });
-  await node.start();
+  if ((await node.attempt('config check')).text.includes('stop-waiting')) {
+    // Its journal is from another host name, so it is only held.
+    node.configureGossip({ existing_cluster: true });
+    await node.startListening();
+    await eventually(() => node.run('node stop-waiting --yes'));
+    await eventually(() => node.run('ready'));
+  } else await node.start();
   await site.addAdministrator(node);
   await settleJournals(context);
   model.rollBack(new Set());
