@@ -121,11 +121,14 @@ function suite(): void {
 
   test('`config check` warns until a password encrypts the secret', async () => {
     const check = async () => JSON.stringify(await runCommand(['config', 'check']));
+    // The database of `start` is in memory too.
+    const database = '[database]\nurl = "sqlite::memory:"';
     await createCa();
+    configure(token.signOnlyUri('issuing'), database);
     await start();
     assert.match(await check(), 'is not encrypted');
     put({ password: 'a password of this node' });
-    configure(token.signOnlyUri('issuing'), 'key_password_file = "password"');
+    configure(token.signOnlyUri('issuing'), `key_password_file = "password"\n${database}`);
     await start();
     assert.match(readFileSync(SECRET, 'utf8'), 'BEGIN ENCRYPTED');
     assert.not.match(await check(), 'is not encrypted');

@@ -150,7 +150,10 @@ test(
   'so does one that takes the place of the first node, and applying removes no member',
   onHost(async (start, host) => {
     const { serial, startProduction } = await afterRehearsal(start, host);
-    const a = await start('a', { gossip: { discovery: true } });
+    const startAlone = () => start('a', { gossip: { discovery: true } });
+    assert.match(await startAlone().catch(String), 'has no journal to replay');
+    rmSync(join(host.folder, 'cluster-secret.pem'));
+    const a = await startAlone();
     const b = await startProduction([a.url]);
     await until(
       async () => (await held(a)).includes('a.test'),
