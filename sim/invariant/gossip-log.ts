@@ -73,7 +73,7 @@ const CAUSES: readonly (readonly [message: string, hasOccurred: (given: Case) =>
   ['this node was removed', ({ traffic }) => traffic.gossip.membership.isRemoved],
   ['another node has the same node ID', hasClone],
   ['another copy of this node is running', hasClone],
-  ['serving without peers', ({ world, step }) => world.nodes[step.node]!.startedEmpty === true],
+  ['this node is new', ({ world, step }) => world.nodes[step.node]!.startedEmpty === true],
 ];
 
 /** A handshake can arrive before the node has loaded its members from disk. */
