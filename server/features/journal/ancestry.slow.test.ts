@@ -151,7 +151,7 @@ test(
   onHost(async (start, host) => {
     const { serial, startProduction } = await afterRehearsal(start, host);
     const startAlone = () => start('a', { gossip: { discovery: true } });
-    assert.match(await startAlone().catch(String), 'has no journal to replay');
+    assert.match(await startAlone().then(() => 'it started', String), 'has no journal to replay');
     rmSync(join(host.folder, 'cluster-secret.pem'));
     const a = await startAlone();
     const b = await startProduction([a.url]);

@@ -93,7 +93,7 @@ test('a journal that would only be held does not count, but can be applied', asy
   renameSync(own!, own!.replace(/log$/, '1.earlier'));
   remove(node, 'akamu.db*');
   await assertRefused(node);
-  assert.match(await node.launch().catch(String), 'akamu journal held --apply');
+  assert.match(await node.launch().then(() => 'it started', String), 'akamu journal held --apply');
   node.edit((text) => `${text}existing_cluster = true`);
   await node.launch();
   await node.until('wait', () => /^waiting/.test(node.server.engine.unreadyReason ?? ''));
