@@ -25,7 +25,6 @@ import { openAuthorities, rememberAuthorities } from '../ca/authorities.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { plainConfig } from '../ca/plain-config.ts';
-import { hasIssued } from '../certificates/queries/issued.ts';
 import { issueToServer } from '../own-tls/own-certificate.ts';
 import { checkOn } from './config-check.ts';
 
@@ -81,11 +80,12 @@ async function checkService(
 /** Opens the CAs as a start does, and returns its warnings. */
 async function start(): Promise<string> {
   const config = configAt();
+  createCas(config);
   const lines: string[] = [];
   const log = textLog((line) => lines.push(line), 'warn');
   const store = await openStore(RECORDS, config.database, { mustExist: false });
   try {
-    const { authorities } = await openAuthorities(config, store, log, hasIssued);
+    const { authorities } = await openAuthorities(config, store, log);
     await rememberAuthorities(store, authorities);
   } finally {
     await store.close();

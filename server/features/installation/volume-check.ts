@@ -10,6 +10,7 @@ import type { Violation } from '../../config/violation.ts';
 import { readHeader } from '../../node/journal/reader.ts';
 import { journalFilesIn, type Location, ownFile } from '../../node/journal/sources.ts';
 import { journalLocation } from '../ca/journal.ts';
+import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { accessError } from './access-check.ts';
 import type { InstalledService } from './systemd/installed-service.ts';
 
@@ -72,7 +73,7 @@ async function directoryWarning(
   if (denied || config.server.journalDir === undefined) return denied;
   const [directory] = location.directories;
   const files = await Promise.all(location.directories.map(journalFilesIn)).catch(() => undefined);
-  if (files?.flat().length === 0 && config.ca.some(({ certFile }) => existsSync(certFile))) {
+  if (files?.flat().length === 0 && existsSync(clusterSecretFile(config))) {
     return {
       message: `there is no journal in ${directory}`,
       fix: 'if this node has run before, mount its volume',
