@@ -13,6 +13,7 @@ import { runAkamu } from '../../tools/rig/akamu-command.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
 import { ServerProcess } from '../../tools/rig/server-process.ts';
 import { until } from '../../tools/rig/until.ts';
+import { createCasIn } from '../cli/testing/node-directory.ts';
 import type { Validator } from '../features/acme/validate/validator.ts';
 import { newKey } from '../features/ca/authority/leaves/key-bundle.ts';
 import { leafOf } from '../features/ca/authority/testing/leaf.ts';
@@ -344,6 +345,7 @@ trust_anchor_id = "32473.1"
 listen_addr = "127.0.0.1:${port}"
 `,
   );
+  createCasIn(directory);
   const server = await ServerProcess.start({
     name: 'akamu',
     command: process.execPath,

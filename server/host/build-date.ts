@@ -1,5 +1,5 @@
 // A sanity check of the system clock: it cannot be earlier than this program's build date.
-// Invariant: a wrong clock blocks only a start that would create a CA.
+// Invariant: a wrong clock blocks no start, except one that would create a trial CA.
 // Never here: other nodes' clocks (core/gossip/clocks/expiry-clock.ts).
 
 import { statSync } from 'node:fs';

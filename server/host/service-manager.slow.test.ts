@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
+import { createCasIn } from '../cli/testing/node-directory.ts';
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 const CONFIG = `listen_addr = "127.0.0.1:0"\nbase_url = "http://localhost"
@@ -34,6 +35,7 @@ function start(
   environment: NodeJS.ProcessEnv = {},
 ): { child: ChildProcess; log: () => string; exit: Promise<unknown> } {
   writeFileSync(join(directory, 'akamu.toml'), config);
+  createCasIn(directory);
   const child = spawn(process.execPath, [PROGRAM, 'serve'], {
     cwd: directory,
     stdio: ['ignore', 'ignore', 'pipe'],

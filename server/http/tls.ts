@@ -77,7 +77,7 @@ export class ListenerTls {
     this.#source = source;
     this.#log = log;
     this.#identity = source(Date.now())!;
-    this.#expiresMs = chainExpiry(this.#identity);
+    this.#expiresMs = identityExpiry(this.#identity);
     this.#warnIfRejectable(Date.now());
   }
 
@@ -132,7 +132,7 @@ export class ListenerTls {
       if (next === undefined && isTrustNew) this.#server?.setSecureContext(this.options);
       if (next !== undefined) {
         this.#identity = next;
-        this.#expiresMs = chainExpiry(next);
+        this.#expiresMs = identityExpiry(next);
         // A new context inherits nothing, so all options are passed again.
         this.#server?.setSecureContext(this.options);
         this.#logged.clear();
@@ -287,7 +287,7 @@ function warningsFor(
   return warnings;
 }
 
-function chainExpiry({ cert }: TlsIdentity): number {
+function identityExpiry({ cert }: TlsIdentity): number {
   const chain = fromPem(cert).filter(({ label }) => label === 'CERTIFICATE');
   return Math.min(...chain.map(({ der }) => Date.parse(new X509Certificate(der).validTo)));
 }

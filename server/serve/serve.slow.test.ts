@@ -2,7 +2,6 @@
 // runs as it is installed. Never here: what it serves (tools/interop has the scenarios).
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
@@ -14,6 +13,7 @@ import { chooseDriver, connectSqlite } from '../../io/store/sql/sqlite-driver.ts
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
+import { createCasIn } from '../cli/testing/node-directory.ts';
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 
@@ -55,6 +55,7 @@ async function withServer(
   const directory = tempDir();
   const file = join(directory, 'akamu.toml');
   writeFileSync(file, configuration(acme, rest));
+  createCasIn(directory);
   const { child, log } = launch(directory, through);
   const exited = new Promise((resolve) => child.once('exit', resolve));
   try {
@@ -86,7 +87,7 @@ test('a server that cannot listen exits and releases its database', async () => 
       assert.is(await exitOf(child), 1);
       assert.match(log(), /another process is using this address/);
       assert.not.match(log(), 'stack=');
-      assert.not.ok(existsSync(join(dirname(file), 'data')), 'a CA has its name for good');
+      assert.not.ok(existsSync(join(dirname(file), 'data/akamu.db')), 'it must store nothing');
     });
   } finally {
     other.close();
@@ -197,13 +198,9 @@ test('a server with a corrupt database fails to start and exits', async () => {
   });
 });
 
-test('a missing CA is not recreated for a database that was used with it', async () => {
+test('a missing CA is not recreated', async () => {
   await withServer('127.0.0.1:0', async (child, log, file) => {
     await until(() => log().includes('node: listening'), log);
-    const created =
-      /WARN ca: created a new root CA and intermediate CA id="default" root_sha256="([^"]*)"/;
-    const pem = readFileSync(join(dirname(file), 'data/ca/root.pem'));
-    assert.is(created.exec(log())?.[1], new X509Certificate(pem).fingerprint256);
     const stopped = exitOf(child);
     child.kill('SIGTERM');
     assert.is(await stopped, 0);
@@ -214,13 +211,8 @@ test('a missing CA is not recreated for a database that was used with it', async
     const output = again.stderr.toString();
     assert.match(
       output,
-      /ERROR node: exiting after a fatal error error="the files of CA \\"default\\"/,
+      /ERROR node: exiting after a fatal error .*is missing.*akamu ca create"\n$/,
     );
-    assert.match(
-      output,
-      /data\/ca\/key\.pem and data\/ca\/cert\.pem\) are missing, .* data\/akamu\.db /,
-    );
-    assert.match(output, /restore the CA files, or copy them from another node .*"\n$/);
     assert.not.ok(existsSync(ca));
   });
 });
@@ -298,6 +290,7 @@ running.before(async (context) => {
   const directory = tempDir();
   context.file = join(directory, 'akamu.toml');
   writeFileSync(context.file, configuration('127.0.0.1:0', WITH_CA_LISTENER));
+  createCasIn(directory);
   Object.assign(context, launch(directory));
   await until(() => context.log().includes('node: listening'), context.log);
 });

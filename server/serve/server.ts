@@ -7,7 +7,7 @@
 import { SCHEMA } from '../../core/modules.ts';
 import { isAbsent, missingCa } from '../features/ca/existing.ts';
 import { defaultFirst } from '../features/ca/settings/cas.ts';
-import { emptyStartError } from '../features/journal/empty-start.ts';
+import { guardEmptyStart } from '../features/journal/empty-start.ts';
 import { awaitStore, logSqliteDriver, warnIfStartHangs } from '../node/store.ts';
 import { NodeListeners } from './listeners.ts';
 import { type NodeOptions, ServerNode } from './node.ts';
@@ -22,7 +22,7 @@ export class Server {
     const { loaded, log } = options;
     // A refused start must leave no database where the volume will be mounted.
     for (const ca of defaultFirst(loaded.config.ca).filter(isAbsent)) {
-      if (loaded.file !== undefined) throw missingCa(ca);
+      if (loaded.file !== undefined) throw missingCa(loaded.config, ca);
       const { createTrialCa } = await import('../features/installation/create-ca.ts');
       await createTrialCa(loaded.config, ca.id, log);
     }
@@ -30,8 +30,7 @@ export class Server {
     const cancelWarning = warnIfStartHangs(store, log);
     try {
       logSqliteDriver(store, log);
-      const refusal = await emptyStartError(loaded.config, await store.meta());
-      if (refusal !== undefined) throw refusal;
+      await guardEmptyStart(loaded.config, store);
       return new Server(await ServerNode.open({ ...options, store }), cancelWarning);
     } catch (error) {
       cancelWarning();

@@ -64,6 +64,9 @@ export class TestCluster {
     const cluster = await TestCluster.#create(options);
     const { nodes } = cluster;
     try {
+      // Only a node without peers creates the key of an issuance log.
+      if (options.each?.more?.includes('[mtc]'))
+        await nodes[0]!.startListening().then(() => nodes[0]!.stop());
       if (options.isDirect) for (const node of nodes) node.setPeers(nodes);
       else await cluster.#openLinks(options.roundTripMs);
       // The first node creates the CA.

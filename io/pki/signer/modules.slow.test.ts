@@ -68,7 +68,7 @@ testCa('a CA on a module that can only sign', NO_SIGN_ONLY, async (testbed, serv
   const token = new SoftToken(testbed.directory);
   token.generate('issuing', '01');
   useKey(server, token.signOnlyUri('issuing'));
-  assert.match(akamu(server, 'ca', 'token', '--new-ca'), /^created a new root CA/);
+  assert.match(akamu(server, 'ca', 'token', '--new-ca'), /^created a CA/);
   await startAndIssue(testbed, server);
   assert.match(secretFile(server), 'BEGIN AKAMU');
 });
@@ -78,6 +78,7 @@ testCa('a CA on tpm2-pkcs11, restarted with a wrong PIN', NO_TPM, async (testbed
   try {
     await tpm.start();
     useKey(server, tpm.uri('issuing'));
+    server.createCas();
     writeFileSync(tpm.pinFile, '000000');
     for (const start of ['first', 'second']) {
       assert.match(akamu(server, 'serve'), 'the token rejected the PIN');

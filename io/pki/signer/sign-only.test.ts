@@ -105,7 +105,10 @@ function suite(): void {
     assert.match((await runCommand(['config', 'check'])).err, `${SECRET} is missing`);
     configure(token.signOnlyUri('issuing'), `cert_file = "lost/cert.pem"\n${gossip}`);
     assert.match(await failure(start()), 'cert.pem is missing');
-    assert.match((await runCommand(['ca', 'token', '--new-ca'])).err, 'must not get a new root');
+    assert.match(
+      (await runCommand(['ca', 'token', '--new-ca'])).err,
+      'existing_cluster = true shows',
+    );
   });
 
   test('serial numbers stay the same on another node, and after a rekey', async () => {

@@ -38,6 +38,17 @@ export function createCas(config: Config = configAt(), cas: Config['ca'] = confi
     createCa(newCaConfig(config, id), context);
 }
 
+/** For a server that will run in this directory. */
+export function createCasIn(directory: string, file?: string): void {
+  const before = process.cwd();
+  process.chdir(directory);
+  try {
+    createCas(configAt(file));
+  } finally {
+    process.chdir(before);
+  }
+}
+
 /** Every file below a directory, with its content. */
 export function filesIn(directory: string): Record<string, string> {
   const names = readdirSync(directory, { recursive: true, encoding: 'utf8' }).sort();

@@ -50,7 +50,7 @@ export async function openAuthorities(
   for (const ca of defaultFirst(config.ca)) {
     const nowMs = Date.now();
     const files = loadIfPresent(caPaths(ca), nowMs);
-    if (files === undefined) throw missingCa(ca);
+    if (files === undefined) throw missingCa(config, ca);
     const known = knownCa(config, ca.id, stored);
     requireSame(known, ca.id, caPaths(ca), files);
     onDisk.set(ca.id, files);

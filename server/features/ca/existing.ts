@@ -5,7 +5,9 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isEstablishedIn } from '../../../core/crdt/metadata.ts';
+import { shellWord } from '../../../io/printable.ts';
 import type { Config } from '../../config/config.ts';
+import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
 import { databaseName } from '../../node/store.ts';
 import { type AuthorityConfig, CaError } from './authority/config.ts';
 import { type KnownCa, keyIdsOf } from './authority/files/database-match.ts';
@@ -32,29 +34,30 @@ export function isAbsent({ keyFile, certFile }: Ca): boolean {
   return ![keyFile, certFile].some(existsSync) && !readCertFile('cert_file', certFile);
 }
 
-export function missingCa({ id, certFile }: Ca): CaError {
+export function missingCa({ sourceFile }: Config, { id, certFile }: Ca): CaError {
+  const file = sourceFile === DEFAULT_CONFIG_FILE ? '' : ` --config ${shellWord(sourceFile)}`;
   return new CaError({
     problem: `CA "${id}" does not exist here: ${resolve(certFile)} is missing`,
     fix: `if the CA exists elsewhere, ${FIND_FILES}. Only for a new CA, run on one node`,
-    command: `akamu ca create${id === 'default' ? '' : ` --ca ${id}`}`,
+    command: `akamu ca create${id === 'default' ? '' : ` --ca ${id}`}${file}`,
   });
 }
 
 /** Throws CaError if the node is a member of a cluster, but does not know which CAs that has. */
-export function refuseSecondCa(config: Config, ca: Ca, metadata: Metadata): void {
+export function refuseEmptyMember(config: Config, ca: Ca, metadata: Metadata): void {
   if (awaitsClusterData(config, metadata))
-    throw existsElsewhere(ca, '[gossip] has existing_cluster = true');
+    throw existsElsewhere(ca, '[gossip] existing_cluster = true');
 }
 
 /** Throws CaError if the config file says that a missing CA has been created before. */
-export function refuseNewRoot(ca: Ca): void {
-  if (ca.existing && isAbsent(ca)) throw existsElsewhere(ca, '[[ca]] has existing = true');
+export function refuseMarkedCa(ca: Ca): void {
+  if (ca.existing && isAbsent(ca)) throw existsElsewhere(ca, '[[ca]] existing = true');
 }
 
 export function existsElsewhere({ id, certFile }: Ca, evidence: string): CaError {
   return new CaError({
-    problem: `${resolve(certFile)} is missing, and CA "${id}" must not get a new root, because ${evidence}`,
-    fix: FIND_FILES,
+    problem: `${resolve(certFile)} is missing, but ${evidence} shows that CA "${id}" exists`,
+    fix: `${FIND_FILES}. Only to start over with a new root, remove that`,
   });
 }
 

@@ -21,7 +21,7 @@ import { matchFiles, requireNeither } from './authority/files/open.ts';
 import { publicHalf } from './authority/files/public-half.ts';
 import { readCertFile, withFileName } from './authority/files/read.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
-import { knownCa, refuseNewRoot, refuseSecondCa } from './existing.ts';
+import { knownCa, refuseEmptyMember, refuseMarkedCa } from './existing.ts';
 import { type CaInputs, type FilesByCa, loadForStart } from './loader.ts';
 import type { CaConfig } from './settings/cas.ts';
 
@@ -39,7 +39,7 @@ export function previewFiles(
   const signer = key === 'locked' ? lowestKey(cert?.certificates ?? []) : key;
   if (signer && cert) return withFileName(paths.cert, () => matchFiles(paths, signer, cert, nowMs));
   requireNeither(paths, signer, cert);
-  refuseNewRoot(ca);
+  refuseMarkedCa(ca);
   return undefined;
 }
 
@@ -54,7 +54,7 @@ export function previewCa(
   const known = knownCa(config, ca.id, inputs);
   const files = onDisk.get(ca.id);
   if (files === undefined) {
-    refuseSecondCa(config, ca, inputs.metadata);
+    refuseEmptyMember(config, ca, inputs.metadata);
     requireUnused(known, ca.id, caPaths(ca));
     return undefined;
   }

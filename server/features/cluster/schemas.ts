@@ -14,9 +14,7 @@ const INCARNATION = s.text('Identifies the current run of the node. Changes on r
 const VERSION = s.addedLater(s.nullable(s.text('Akamu version, if the node has announced it.')));
 const PROTOCOL = s.integer('Protocol version that the node has announced, or 0.');
 
-const MISSING_PEERS = s.texts(
-  'URLs of the peers that this node has waited for in vain since its start.',
-);
+const MISSING_PEERS = s.texts('URLs of the peers that this node is waiting for before it serves.');
 
 const LAG = s.object('ReplicationLag', 'Replication lag at the last contact, in events.', {
   there: s.integer('Events that the peer is missing.'),

@@ -84,7 +84,7 @@ export async function checkCas(
 
 /** A new node's config file can be checked before its CA is created. */
 function addMissingCa(config: Config, ca: CaConfig, stored: CaDatabase, report: CheckReport): void {
-  const error = missingCa(ca);
+  const error = missingCa(config, ca);
   const blocksClients = stored.metadata.size > 0;
   report.add(caSettings(config, ca), {
     message: error.problem,

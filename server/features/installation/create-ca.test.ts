@@ -124,6 +124,16 @@ test('nor does one of which the database has only certificates', async () => {
   await refuses(node, /already knows this CA/);
 });
 
+test('nor does one of which only the cluster secret is left, until that is moved away', async () => {
+  const node = await (await singleNode()).start();
+  await node.stop();
+  renameSync('data', 'volume');
+  cpSync('volume/ca/cluster-secret.pem', 'data/ca/cluster-secret.pem');
+  await refuses(node, /the cluster secret .* shows that/);
+  rmSync('data/ca/cluster-secret.pem');
+  await create(node);
+});
+
 test('a database that cannot be read stops the command', async () => {
   const node = await singleNode();
   put({ 'data/akamu.db': 'not a database, although it is long enough to have its header' });
@@ -138,8 +148,8 @@ test('a node without data creates no root while its cluster runs, or if it is a 
     await FileNode.create(peers),
     await FileNode.create('existing_cluster = true'),
   ];
-  await refuses(emptied, /its cluster is running at/);
-  await refuses(await FileNode.create(`peers = ["${first.url}"]`), /its cluster is running at/);
+  await refuses(emptied, /the running peer/);
+  await refuses(await FileNode.create(`peers = ["${first.url}"]`), /the running peer/);
   await refuses(member, /existing_cluster = true/);
   await first.stop();
   await create(emptied);
@@ -150,7 +160,11 @@ test('a second CA is created on one node only, even before it has issued anythin
   const [second, third] = [await first.addPeer(), await first.addPeer()];
   for (const node of [first, second, third]) addLab(node);
   const check = await second.run('config', 'check');
-  assert.equal([check.code, /ca\screate\s--ca\slab/.test(check.err)], [1, true], check.err);
+  assert.equal(
+    [check.code, /ca\screate\s--ca\slab\s--config/.test(check.err)],
+    [1, true],
+    check.err,
+  );
 
   // Until one of them restarts, neither can know of the other's.
   for (const node of [first, third]) await create(node, '--ca', 'lab');

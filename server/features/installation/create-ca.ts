@@ -1,5 +1,5 @@
 // Creates a CA: with `akamu ca create`, or at the first start of a trial node.
-// Invariant: no root is created for a CA that the config file, the database or a peer shows to exist.
+// Invariant: no root is created for a CA that the config file, the data or a peer shows to exist.
 
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -20,13 +20,22 @@ import { requireUnused } from '../ca/authority/files/database-match.ts';
 import { loadIfPresent } from '../ca/authority/files/open.ts';
 import { approveWithAccess } from '../ca/cli/keys.ts';
 import { selectCa } from '../ca/cli/session.ts';
-import { existsElsewhere, knownCa, refuseNewRoot, refuseSecondCa } from '../ca/existing.ts';
+import {
+  existsElsewhere,
+  isAbsent,
+  knownCa,
+  refuseEmptyMember,
+  refuseMarkedCa,
+} from '../ca/existing.ts';
 import { newCaConfig } from '../ca/plain-config.ts';
 import { previewFiles } from '../ca/preview.ts';
+import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { peek, peekCaDatabase } from '../ca/stored.ts';
 import { findCertificates } from '../certificates/queries/certificates.ts';
 import { findRunningNode } from '../cluster/fetch-settings.ts';
 import { lacksServicePassword } from './service-access.ts';
+
+type Metadata = ReadonlyMap<string, string>;
 
 const NO_ROOT_CRL = {
   problem: 'another tool created this root, so it gets no CRL',
@@ -36,7 +45,7 @@ const NO_ROOT_CRL = {
 export async function createCaCommand(values: OptionValues, context: Context): Promise<void> {
   requireThisHost(values, context.env);
   const command = await selectCa(values, context);
-  const { ca } = command;
+  const { ca, caContext } = command;
   const paths = caPaths(ca);
   if (existsSync(paths.cert)) {
     throw new CaError({
@@ -49,16 +58,18 @@ export async function createCaCommand(values: OptionValues, context: Context): P
     const fix = 'pass one with --config FILE, or write one with';
     throw new CaError({ problem: 'there is no config file here', fix, command: 'akamu init' });
   }
-  refuseNewRoot(ca);
+  refuseMarkedCa(ca);
   const root = existsSync(paths.rootCert) ? 'under its existing root' : 'with a new root';
   await approveWithAccess(command, []);
   // The service's user may be the only one who can reach the token or the database.
   const failure = await context.tryAsService?.(loaded, ['ca', 'create', '--ca', ca.id]);
   if (failure !== undefined)
     throw new CaError(`the service's user cannot create the CA:\n${failure}`);
-  if (!existsSync(paths.cert)) {
+  // Loading completes a creation that was interrupted at its last step.
+  if (!existsSync(paths.cert) && loadIfPresent(paths, caContext.nowMs) === undefined) {
+    await refuseLost(loaded.config, ca, await refuseKnown(loaded.config, ca));
     const requireEncryptedKey = ca.requireEncryptedKey || lacksServicePassword(loaded, ca);
-    await create(loaded.config, { ...ca, requireEncryptedKey });
+    createCa({ ...ca, requireEncryptedKey }, caContext);
   }
   note(context, `created CA "${ca.id}" in ${resolve(paths.cert)}, ${root}`);
   const { sha256, hasCrl } = readRoot(ca);
@@ -66,7 +77,7 @@ export async function createCaCommand(values: OptionValues, context: Context): P
   note(context, "the root's SHA-256 fingerprint, with which users verify their download, is:");
   context.print(`${sha256}\n`);
   if (loaded.config.gossip?.peers.length)
-    note(context, "next: copy the CA's files to the other nodes, and do not run this there");
+    note(context, 'next: copy key_file, cert_file and the root certificate to the other nodes');
 }
 
 export async function createTrialCa(config: Config, id: string, log: Log): Promise<void> {
@@ -76,28 +87,30 @@ export async function createTrialCa(config: Config, id: string, log: Log): Promi
     throw new CaError({ problem: `cannot create CA "${id}": ${reason}`, fix });
   }
   const ca = newCaConfig(config, id);
-  await create({ ...config, gossip: undefined }, ca);
+  await refuseKnown(config, ca);
+  createCa(ca, { nowMs: Date.now(), random: randomBytes });
   log.warn('ca', 'created a new CA', { id, root_sha256: readRoot(ca).sha256, file: ca.certFile });
 }
 
-async function create(config: Config, ca: AuthorityConfig): Promise<void> {
-  // This completes a creation that was interrupted at its last step.
-  if (loadIfPresent(caPaths(ca), Date.now()) !== undefined) return;
-  await refuseExisting(config, ca);
-  createCa(ca, { nowMs: Date.now(), random: randomBytes });
-}
-
-async function refuseExisting(config: Config, ca: AuthorityConfig): Promise<void> {
-  const { database, gossip } = config;
-  const stored = await peekCaDatabase(database);
-  refuseSecondCa(config, ca, stored.metadata);
+/** Throws CaError if the database knows the CA. Returns the database's metadata. */
+async function refuseKnown(config: Config, ca: AuthorityConfig): Promise<Metadata> {
+  const stored = await peekCaDatabase(config.database);
   let known = knownCa(config, ca.id, stored);
   if (known === undefined && stored.metadata.size > 0 && (await hasIssued(config, ca.id)))
-    known = { database: databaseName(database), keyIds: new Set() };
+    known = { database: databaseName(config.database), keyIds: new Set() };
   requireUnused(known, ca.id, caPaths(ca));
-  // No node runs without its CAs, and this one does not know yet which those are.
-  const peer = !isEstablishedIn(stored.metadata) && (await findRunningNode(gossip?.peers ?? []));
-  if (peer) throw existsElsewhere(ca, `its cluster is running at ${peer}`);
+  return stored.metadata;
+}
+
+/** Throws CaError if the node has no data that would tell, but something shows that it is not new. */
+async function refuseLost(config: Config, ca: AuthorityConfig, metadata: Metadata): Promise<void> {
+  if (isEstablishedIn(metadata)) return;
+  refuseEmptyMember(config, ca, metadata);
+  const secret = clusterSecretFile(config);
+  if (existsSync(secret) && config.ca.every(isAbsent) && !existsSync(caPaths(ca).rootCert))
+    throw existsElsewhere(ca, `the cluster secret ${resolve(secret)}`);
+  const peer = await findRunningNode(config.gossip?.peers ?? []);
+  if (peer !== undefined) throw existsElsewhere(ca, `the running peer ${peer}`);
 }
 
 async function hasIssued({ database }: Config, ca: string): Promise<boolean> {

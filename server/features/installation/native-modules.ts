@@ -22,7 +22,7 @@ export function koffiCheck({ ca }: Config): FileCheck[] {
   const keys = ca.flatMap((each, index): FileCheck['settings'] => [
     [['ca', index, 'key_file'], each.keyFile],
     [['ca', index, 'next_key_files'], each.nextKeyFiles.find(isTokenUri) ?? ''],
-    // Only the start that creates the CA uses the root key.
+    // Only the CA's creation needs the root key.
     [['ca', index, 'root_key_file'], existsSync(each.certFile) ? '' : each.rootKeyFile],
   ]);
   const settings = keys.filter(([, location]) => isTokenUri(location));

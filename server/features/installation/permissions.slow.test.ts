@@ -96,7 +96,10 @@ test('the service is installed, and its keys are encrypted', async () => {
   sh(`cd ${directory}; mkdir node; cd node
     mkdir -p -m 700 /etc/akamu; setfacl -d -m u:daemon:r /etc/akamu
     printf 'listen_addr = "127.0.0.1:${port}"\n[admin]\nlisten_addr = "127.0.0.1:${adminPort}"\n[[ca]]\n' > akamu.toml
-    ${NODE_PREFIX}/bin/node '${ENTRY_POINT}' service install`);
+    ${NODE_PREFIX}/bin/node '${ENTRY_POINT}' service install
+    akamu ca create`);
+  const owners = sh('find /var/lib/akamu -printf "%u\\n" | sort -u');
+  assert.is(owners.trim(), 'akamu', "a CA that root creates must belong to the service's user");
   server = await ServerProcess.start({
     name: 'the service',
     command: 'nsenter',

@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
+import { createCasIn } from '../../cli/testing/node-directory.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../main.js', import.meta.url));
 
@@ -35,6 +36,7 @@ test.before(async () => {
   write('');
   // The commands run in this process, and must find the cluster secret under data/.
   process.chdir(directory);
+  createCasIn(directory);
   child = spawn(process.execPath, [PROGRAM, 'serve', '-c', file], {
     cwd: directory,
     stdio: ['ignore', 'ignore', 'pipe'],

@@ -64,7 +64,9 @@ function settingAccess(config: Config, { path, file, use }: FileSetting): readon
     const ends = ['', '-wal', '-shm', '.lock'];
     return [create, ...ends.flatMap((end) => ifPresent(path, file + end, 'write'))];
   }
-  const isNew = isMissing(config.ca[typeof index === 'number' ? index : 0]!.certFile);
+  const ca = section === 'ca' ? config.ca[Number(index)] : undefined;
+  // Whether the CA has yet to be created, or else the node to start.
+  const isNew = isMissing(ca?.certFile ?? clusterSecretFile(config));
   // The root key and the first operator's files may be taken away later.
   if (!isNew && (key === 'root_key_file' || section === 'admin')) return [];
   if (!isMissing(file)) return [read];

@@ -64,10 +64,10 @@ export async function installOn(
     report(`set ${source.env} for the service with: systemctl edit akamu`);
     if (path[0] === 'database') report('and for its backups with: systemctl edit akamu-backup');
   }
-  const { ca } = requireConfig(loaded.config.schema, paths.config, 'none').config;
-  const missing = ca.find((each) => !isCredential(each.certFile) && isAbsent(each));
-  if (missing !== undefined && values.has('now')) throw missingCa(missing);
-  if (missing !== undefined) warn(context, explainError(missingCa(missing)));
+  const { config } = requireConfig(loaded.config.schema, paths.config, 'none');
+  const missing = config.ca.find((ca) => !isCredential(ca.certFile) && isAbsent(ca));
+  if (missing !== undefined && values.has('now')) throw missingCa(config, missing);
+  if (missing !== undefined) warn(context, explainError(missingCa(config, missing)));
   if (values.has('now')) return startWithBackups(system, context);
   report(`next: ${next ?? `systemctl ${isEnabled ? 'restart' : 'enable --now'} akamu`}`);
 }

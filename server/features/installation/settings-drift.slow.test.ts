@@ -11,6 +11,7 @@ import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { runCommand } from '../../cli/testing/command.ts';
+import { createCasIn } from '../../cli/testing/node-directory.ts';
 import { clusterPage } from '../cluster/console/page.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../main.js', import.meta.url));
@@ -48,6 +49,7 @@ function untilLogged(node: number, text: string): Promise<unknown> {
 test.before(async () => {
   for (const node of [0, 1]) {
     write(node, false, SECRETS[0]);
+    createCasIn(directory, fileOf(node));
     const args = [PROGRAM, 'serve', '-c', fileOf(node)];
     const child = spawn(process.execPath, args, {
       cwd: directory,

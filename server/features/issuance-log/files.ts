@@ -14,12 +14,11 @@ import { readLogKey } from './key-file.ts';
 import { LOG_KEY_NAME, logKeyFile } from './settings.ts';
 import { votesFile } from './vote-file.ts';
 
-/** In a cluster, only the first start on the host that has the root key may. The others copy the file. */
+/** In a cluster, only a first start without peers may. Any other node could have a peer with the key. */
 export function mayCreateLogKey(config: Config): boolean {
-  const { gossip, ca } = config;
-  const isFirstStart = !gossip?.existingCluster && !existsSync(clusterSecretFile(config));
-  const isOrigin = ca.every((each) => existsSync(each.rootKeyFile) || !existsSync(each.certFile));
-  return isAlone(gossip) || (isFirstStart && isOrigin);
+  const { gossip } = config;
+  const isMember = gossip?.existingCluster || gossip?.peers.length;
+  return isAlone(gossip) || !(isMember || existsSync(clusterSecretFile(config)));
 }
 
 export function logChecks({ config }: LoadedConfig): FileCheck[] {

@@ -52,15 +52,12 @@ test('a node in a cluster that has already issued does not generate its own log 
   const peers = '[gossip]\npeers = ["http://127.0.0.2:8081"]\n';
   const refuses = (more: string) =>
     assert.throws(() => requireLogKey(config(more)), /missing; copy it from another node/);
-  const add = (name: string) => put({ [join(folder, 'ca', name)]: '' });
-  add('cert.pem');
+  const first = '[gossip]\ndiscovery = true\n';
   refuses(peers);
-  // The host on which the CA was created, before its first start and after it.
-  add('root-key.pem');
-  requireLogKey(config(peers));
-  refuses(`${peers}existing_cluster = true\n`);
-  add('cluster-secret.pem');
-  refuses(peers);
+  refuses(`${first}existing_cluster = true\n`);
+  requireLogKey(config(first));
+  put({ [join(folder, 'ca', 'cluster-secret.pem')]: '' });
+  refuses(first);
   requireLogKey(config());
   assert.is(
     openNodeLog(config(), new Map(), () => undefined, QUIET),

@@ -124,6 +124,29 @@ test('a node with a peer or existing_cluster starts, and waits for the data', as
   }
 });
 
+test('having waited for a peer does not lift the guard, but giving up does', async () => {
+  const [peer, node] = [await FileNode.create(), await stoppedNode()];
+  const { text } = node;
+  const wait = async () => {
+    node.edit(() => `${text}peers = ["${peer.url}"]`);
+    await node.launch();
+    await node.until('wait', () => /^waiting/.test(node.server.engine.unreadyReason ?? ''));
+  };
+  remove(node, 'akamu.db*', 'ca/journal-*');
+  await wait();
+  await node.stop();
+  for (const alone of [text, single(text)]) {
+    node.edit(() => alone);
+    await assertRefused(node);
+  }
+  await wait();
+  assert.is((await node.run('node', 'stop-waiting', '--yes')).code, 0);
+  await node.ready();
+  await node.stop();
+  node.edit(() => text);
+  await assertStarts(node);
+});
+
 test('a first start that has failed after saving the secret does not block the next', async () => {
   const [running, node] = [await (await FileNode.create()).start(), await FileNode.create()];
   const { text } = node;

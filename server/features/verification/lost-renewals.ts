@@ -37,7 +37,7 @@ export async function lostRenewals(
   nowMs: number,
 ): Promise<readonly (Violation & Pick<Stranded, 'ca'>)[]> {
   const added = (id: string) => addedConstraints(before?.get(id), after.get(id));
-  // A CA is missing if the next start creates it.
+  // A CA is missing if it has yet to be created.
   const isSkipped = (id: string) => !after.has(id) || (before && added(id).length === 0);
   const skipped = config.ca.map(({ id }) => id).filter(isSkipped);
   if (skipped.length === config.ca.length) return [];

@@ -57,14 +57,17 @@ export function recordFixture({ directory }: Fixture): Promise<void> {
 }
 
 async function start({ nodes, directory }: FixtureCluster, fixture: Fixture): Promise<void> {
+  const [first, second, third] = nodes;
+  // Only a node without peers creates the key of the issuance log.
+  first.configure(configOf(first.name, 0).replace(/^peers = .*/m, ''));
+  await first.command('ca create');
+  await first.start();
+  await first.stop();
   for (const [index, node] of nodes.entries()) {
     const config = configOf(node.name, index);
     writeFileSync(fixture.path(`${node.name}.toml`), config);
     node.configure(config);
   }
-  const [first, second, third] = nodes;
-  await first.command('ca create');
-  await first.start(`${first.adminUrl}/healthz`);
   for (const { name } of [second, third]) {
     for (const file of SHARED_CA_FILES) {
       cpSync(join(directory, first.name, 'ca', file), join(directory, name, 'ca', file));
@@ -72,7 +75,7 @@ async function start({ nodes, directory }: FixtureCluster, fixture: Fixture): Pr
   }
   writeFileSync(join(directory, PASSWORD_FILE), 'the password of a test fixture', { mode: 0o600 });
   await third.command('ca encrypt');
-  await Promise.all([first.untilReady(), second.start(), third.start()]);
+  await Promise.all(nodes.map((node) => node.start()));
 }
 
 async function saveResults(

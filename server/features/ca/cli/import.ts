@@ -20,7 +20,7 @@ import { type CertFile, openKey, readCertFile, readGivenFile } from '../authorit
 import { generationsOf, latestGeneration } from '../authority/history/key-history.ts';
 import { requireUnrevoked } from '../authority/history/revoked-key.ts';
 import { sealKey } from '../authority/history/sealed-key.ts';
-import { refuseNewRoot } from '../existing.ts';
+import { refuseMarkedCa } from '../existing.ts';
 import { importCrls, withGivenCrls } from './import-crls.ts';
 import { withKeyPassword } from './key-password.ts';
 import { approve } from './plan.ts';
@@ -44,7 +44,7 @@ import {
 export async function writeRequest(values: OptionValues, context: Context): Promise<void> {
   const command = await selectCa(values, context);
   const { ca } = command;
-  refuseNewRoot(ca);
+  refuseMarkedCa(ca);
   const isFirst = !existsSync(ca.certFile);
   if (isFirst) warnIfGiven(values, context, ['new-key'], "a CA's first request is for key_file");
   const file: NewFile = isFirst

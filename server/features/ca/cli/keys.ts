@@ -40,7 +40,7 @@ import {
   readCertFile,
 } from '../authority/files/read.ts';
 import { readChainRecords } from '../authority/history/chain-record.ts';
-import { refuseNewRoot, refuseSecondCa } from '../existing.ts';
+import { refuseEmptyMember, refuseMarkedCa } from '../existing.ts';
 import { identify } from '../former-ids.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { filesUnder, peekCaDatabase } from '../stored.ts';
@@ -240,11 +240,11 @@ async function createWithTokenKey(command: CaCommand): Promise<void> {
       fix: 'use --adopt to keep it',
     });
   }
-  refuseNewRoot(ca);
+  refuseMarkedCa(ca);
   // Adding a CA beside another must not need the database's password, which may be the service's.
   if (config.gossip?.existingCluster && !config.ca.some(({ certFile }) => existsSync(certFile))) {
     const loaded = requireConfig(config.schema, textOption(values, 'config'), 'database');
-    refuseSecondCa(config, ca, (await peekCaDatabase(loaded.config.database)).metadata);
+    refuseEmptyMember(config, ca, (await peekCaDatabase(loaded.config.database)).metadata);
   }
   const key = await adopt(command, ca.keyFile, `create a CA in ${ca.certFile}`);
   if (key === undefined) return;

@@ -114,7 +114,7 @@ const CA = {
     example: '/run/secrets/ca-key-password',
     doc:
       'File with the password of the key files and the cluster secret. New keys are encrypted ' +
-      'with it; for existing ones, run `akamu ca encrypt`. Default: that of the other CAs, or ' +
+      'with it; for existing ones, run `akamu ca encrypt`. Default: that of the default CA, or ' +
       'else the systemd credential akamu-key-password, if there is one.',
     breaks: 'An encrypted key is lost if its password is.',
   },
@@ -371,7 +371,7 @@ export const settings: Settings = {
 
 /** The CAs in the order of the config file, except that the default one comes first. */
 export function defaultFirst(cas: Config['ca']): CaConfig[] {
-  return [...cas].sort((a, b) => Number(b.isDefault === true) - Number(a.isDefault === true));
+  return [...cas].sort((a, b) => Number(b.isDefault) - Number(a.isDefault));
 }
 
 /** The first that exists: the configured path, then the file next to each CA's key. Else the first. */
@@ -388,7 +388,7 @@ export function secretDirectory(config: Pick<Config, 'server' | 'ca'>): string {
 
 function complete(config: Config): Config {
   // All CAs share the cluster secret, so the least protected key would expose the others.
-  const { keyPasswordFile } = defaultFirst(config.ca).find((each) => each.keyPasswordFile) ?? {};
+  const { keyPasswordFile } = config.ca.find(({ isDefault }) => isDefault) ?? {};
   const ca = config.ca.map((each) => ({
     ...each,
     keyPasswordFile: each.keyPasswordFile ?? keyPasswordFile,

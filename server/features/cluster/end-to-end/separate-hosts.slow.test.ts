@@ -11,6 +11,7 @@ import * as assert from 'uvu/assert';
 import { skip } from '../../../../core/testing/skip.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { until } from '../../../../tools/rig/until.ts';
+import { createCasIn } from '../../../cli/testing/node-directory.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
 const TITLE = 'on separate hosts, the admin port accepts gossip and nothing else';
@@ -76,6 +77,7 @@ async function check(one: Host, two: Host): Promise<void> {
     host.run('ip', 'addr', 'add', `10.9.0.${index + 1}/24`, 'dev', 'eth0');
     for (const link of ['lo', 'eth0']) host.run('ip', 'link', 'set', link, 'up');
   }
+  createCasIn(one.directory);
   one.serve();
   await one.logged('listening');
   const readiness = (): string =>

@@ -11,6 +11,7 @@ import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
+import { createCasIn } from '../../../cli/testing/node-directory.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
 /** Sets the process's clock ahead by the number in a file, which SIGUSR2 makes it read again. */
@@ -50,6 +51,7 @@ peers = ["http://127.0.0.1:${peerPort}"]
   start(aheadMs: number, setting = ''): void {
     writeFileSync(join(this.directory, 'akamu.toml'), `${this.#config}${setting}\n`);
     writeFileSync(join(this.directory, 'ahead-ms'), String(aheadMs));
+    createCasIn(this.directory);
     this.#child = spawn(process.execPath, [...COMMAND, 'serve'], { cwd: this.directory });
     this.#child.stderr!.on('data', (chunk: Buffer) => (this.#log += chunk));
   }

@@ -13,7 +13,7 @@ import { configAt } from '../../../cli/testing/node-directory.ts';
 import { FileNode } from '../testing/file-node.ts';
 
 const MARK = 'existing_cluster = true';
-const NO_CA = /does not create CA/;
+const NO_CA = /cert\.pem is missing/;
 
 test.after.each(FileNode.stopAll);
 
@@ -77,7 +77,7 @@ for (const kind of DATABASE_KINDS) {
         await first.start();
         await (await node.start()).stop();
         node.edit(() => text + secondCa(node));
-        assert.is((await node.run('config', 'check')).code, 0);
+        assert.is((await node.run('ca', 'create', '--ca', 'lab')).code, 0);
         assert.ok((await node.start()).server.authorities.has('lab'));
       } finally {
         await FileNode.stopAll();

@@ -61,7 +61,7 @@ export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'setti
     );
   }
   for (const [index, ca] of config.ca.entries()) {
-    if (loadIfPresent(caPaths(ca), Date.now()) === undefined) throw missingCa(ca);
+    if (loadIfPresent(caPaths(ca), Date.now()) === undefined) throw missingCa(config, ca);
     const { key, cert, root } = localCaPaths(ca);
     // The new node needs its own access to the token.
     if (!isTokenUri(ca.keyFile)) setAt(table, ['ca', index, 'key_file'], carry(ca.keyFile, key));

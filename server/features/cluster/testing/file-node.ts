@@ -8,7 +8,7 @@ import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
-import { configAt, createCas } from '../../../cli/testing/node-directory.ts';
+import { configAt } from '../../../cli/testing/node-directory.ts';
 import { renderErrors } from '../../../config/error.ts';
 import type { Check } from '../../../health/check.ts';
 import type { Listeners } from '../../../http/listeners.ts';
@@ -16,6 +16,7 @@ import type { ServerNode } from '../../../serve/node.ts';
 import { Server } from '../../../serve/server.ts';
 import { loadConfig } from '../../../testing/config.ts';
 import type { Validator } from '../../acme/validate/validator.ts';
+import { isAbsent } from '../../ca/existing.ts';
 
 const sampleProcess = processSampler();
 const running = new Map<FileNode, Server>();
@@ -29,8 +30,8 @@ export class FileNode {
   checks: readonly Check[] | undefined;
   /** In place of validation over the network. */
   validator: Validator | undefined;
-  /** The IDs of the CAs that it has been launched with. */
-  readonly #launched = new Set<string>();
+  /** The IDs of the CAs that it has had, and so never creates again. */
+  readonly #hadCas = new Set<string>();
 
   /** `gossip` continues that section, which is the last. */
   static async create(gossip = '', databaseUrl?: string): Promise<FileNode> {
@@ -100,9 +101,11 @@ ${gossip}\n`;
     const write = (line: string) => this.lines.push(line);
     const loaded = loadConfig(this.file);
     if (!loaded.ok) throw new Error(renderErrors(loaded.errors));
-    const added = loaded.config.ca.filter(({ id }) => !this.#launched.has(id));
-    createCas(loaded.config, added);
-    for (const { id } of added) this.#launched.add(id);
+    for (const ca of loaded.config.ca.filter(({ id }) => !this.#hadCas.has(id))) {
+      // If the command refuses, the start fails.
+      if (isAbsent(ca)) await this.run('ca', 'create', '--ca', ca.id);
+      if (!isAbsent(ca)) this.#hadCas.add(ca.id);
+    }
     const server = await Server.open({
       loaded,
       readConfig: () => loadConfig(this.file),
