@@ -48,7 +48,7 @@ test("another node is started in the directory with its data, preferably the fil
 });
 
 test('if its data is in neither, the command has no directory, and the advice names ca create', async () => {
-  assert.match(await advice(), `akamu ca create${serveIn('DIR')}`);
+  assert.match(await advice(), `akamu ca create)${serveIn('DIR')}`);
 });
 
 test('the CA alone shows the directory, unless its path is absolute', async () => {

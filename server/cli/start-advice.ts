@@ -21,7 +21,7 @@ export function startAdvice({ config, file }: ConfigSource, isService = false): 
   const path = resolve(file);
   const found = [dirname(path), process.cwd()].find((each) => hasData(each, config));
   const command = `cd ${shellWord(found ?? 'DIR')} && akamu serve --config ${shellWord(path)}`;
-  const whereElse = ' in its own directory, DIR, and for a new CA after akamu ca create';
+  const whereElse = ' in its own directory, DIR (a new CA first needs akamu ca create)';
   return { fix: `start the node${found === undefined ? whereElse : ''}`, command };
 }
 

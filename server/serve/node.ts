@@ -69,6 +69,7 @@ import { tokenRules } from '../features/enrollment/settings.ts';
 import { logReader } from '../features/issuance-log/log-signer.ts';
 import { LOG_DESTINATION } from '../features/issuance-log/settings.ts';
 import { LogUpkeep } from '../features/issuance-log/upkeep.ts';
+import { withEvidence } from '../features/journal/empty-start.ts';
 import { Journal } from '../features/journal/journal.ts';
 import { withHeld } from '../features/journal/policy.ts';
 import { rowCheckTask } from '../features/journal/row-check.ts';
@@ -328,7 +329,7 @@ export class ServerNode {
   /** Gives the core its policy, with the limits that the database's disk needs now. */
   applyPolicy(config: Config = this.live.current): void {
     this.#policy = this.#buildPolicy(config);
-    this.engine.configure(this.#policy, config.gossip);
+    this.engine.configure(this.#policy, withEvidence(config.gossip, this.#held));
   }
 
   /** Rereads the configuration file. `by` names the operator who asked. */
@@ -380,7 +381,7 @@ export class ServerNode {
     // Unlike a reload, this rereads none of the files that the settings name.
     const apply = (gossip: Config['gossip']): void => {
       live.amend({ gossip });
-      engine.configure(this.#policy, gossip);
+      engine.configure(this.#policy, withEvidence(gossip, this.#held));
     };
     return new FirstNodeMarker({ config: () => live.current, apply, log });
   }
@@ -491,7 +492,7 @@ export class ServerNode {
   /** Undefined in single-node mode. */
   #clusterOptions(): ClusterOptions | undefined {
     const { config, log, metrics } = this;
-    const { gossip } = config;
+    const gossip = withEvidence(config.gossip, this.#held);
     if (!callsPeers(gossip)) {
       log.info('gossip', 'no peers configured — loop disabled');
     }

@@ -22,7 +22,7 @@ type Ca = Pick<AuthorityConfig, 'id' | 'existing' | 'keyFile' | 'certFile'>;
 
 const FIND_FILES =
   "copy its files from another node, mount the node's data volume, work in the node's own " +
-  'directory, or restore a backup with --ca-files';
+  'directory, or use a backup (see docs/topics/failures.md)';
 
 export function awaitsClusterData({ gossip }: Config, metadata: Metadata): boolean {
   return gossip?.existingCluster === true && !isEstablishedIn(metadata);

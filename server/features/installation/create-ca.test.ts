@@ -16,6 +16,8 @@ import { fixSuite, jumpClock, singleNode } from '../../testing/fixes.ts';
 import { peekCaDatabase } from '../ca/stored.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
 import { Host } from '../journal/testing/host.ts';
+import { requireServicePassword } from './service-access.ts';
+import { thisSystem } from './systemd/system.ts';
 
 const test = fixSuite();
 
@@ -218,6 +220,24 @@ test('no plain key is created beside keys whose password the command does not ha
   addLab(node);
   await refuses(node, /must be encrypted/, '--ca', 'lab');
   assert.match((await node.run('ca', 'csr', '--ca', 'lab')).err, 'must be encrypted');
+});
+
+test("the installed service's key credential requires a password, and other credentials do not", () => {
+  const root = tempDir();
+  const [file, unit] = [`${root}/akamu.toml`, `${root}/etc/systemd/system/akamu.service`];
+  put({ [file]: '', [unit]: `ExecStart=akamu serve -c ${file}` });
+  const check = (dropIn: string, ca = {}) => {
+    put({ [`${unit}.d/override.conf`]: dropIn });
+    requireServicePassword(file, ca, { ...thisSystem(), root });
+  };
+  for (const dropIn of [
+    'LoadCredentialEncrypted=akamu-key-password:/a',
+    'ImportCredential=akamu*',
+  ]) {
+    assert.throws(() => check(dropIn), /must be encrypted/);
+    check(dropIn, { keyPasswordFile: 'password' });
+  }
+  check('LoadCredential=database-password:/a');
 });
 
 test('without a config file, only a start creates the CA, and not if the clock predates the program', async () => {

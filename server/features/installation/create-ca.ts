@@ -7,6 +7,7 @@ import { resolve } from 'node:path';
 import { isEstablishedIn } from '../../../core/crdt/metadata.ts';
 import type { Log } from '../../../io/log.ts';
 import { toPem } from '../../../io/pki/pem.ts';
+import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
 import { requireThisHost } from '../../cli/remote.ts';
 import { note, requireConfig, warn } from '../../cli/server-command.ts';
@@ -33,7 +34,7 @@ import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { peek, peekCaDatabase } from '../ca/stored.ts';
 import { findCertificates } from '../certificates/queries/certificates.ts';
 import { findRunningNode } from '../cluster/fetch-settings.ts';
-import { lacksServicePassword } from './service-access.ts';
+import { requireServicePassword } from './service-access.ts';
 
 type Metadata = ReadonlyMap<string, string>;
 
@@ -59,17 +60,18 @@ export async function createCaCommand(values: OptionValues, context: Context): P
     throw new CaError({ problem: 'there is no config file here', fix, command: 'akamu init' });
   }
   refuseMarkedCa(ca);
+  // The service's user may be unable to read the unit, so this comes first.
+  if (![paths.key, paths.rootKey].every(isTokenUri)) requireServicePassword(loaded.file, ca);
   const root = existsSync(paths.rootCert) ? 'under its existing root' : 'with a new root';
   await approveWithAccess(command, []);
   // The service's user may be the only one who can reach the token or the database.
   const failure = await context.tryAsService?.(loaded, ['ca', 'create', '--ca', ca.id]);
   if (failure !== undefined)
-    throw new CaError(`the service's user cannot create the CA:\n${failure}`);
+    throw new CaError(`as the service's user: ${failure.replace(/^.*?error: /, '')}`);
   // Loading completes a creation that was interrupted at its last step.
   if (!existsSync(paths.cert) && loadIfPresent(paths, caContext.nowMs) === undefined) {
     await refuseLost(loaded.config, ca, await refuseKnown(loaded.config, ca));
-    const requireEncryptedKey = ca.requireEncryptedKey || lacksServicePassword(loaded, ca);
-    createCa({ ...ca, requireEncryptedKey }, caContext);
+    createCa(ca, caContext);
   }
   note(context, `created CA "${ca.id}" in ${resolve(paths.cert)}, ${root}`);
   const { sha256, hasCrl } = readRoot(ca);

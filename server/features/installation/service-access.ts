@@ -55,11 +55,19 @@ export function tryAsService({ file }: LoadedConfig, args: readonly string[]): s
   return service.run(command, ...args, '--config', resolve(file));
 }
 
-/** Whether the installed service gets a key password from systemd, and this process has none. */
-export function lacksServicePassword({ file }: LoadedConfig, ca: KeyAccess): boolean {
-  const service = file === undefined ? undefined : InstalledService.find(file, thisSystem());
-  const hasPassword = service?.credentials.some((name) => matchesGlob(PASSWORD_CREDENTIAL, name));
-  return hasPassword === true && passwordFileOf(ca) === undefined;
+/** Throws if the installed service gets a key password from systemd, and this process has none. */
+export function requireServicePassword(
+  configFile: string,
+  ca: KeyAccess,
+  system: System = thisSystem(),
+): void {
+  const { credentials = [] } = InstalledService.find(configFile, system) ?? {};
+  if (passwordFileOf(ca) || !credentials.some((name) => matchesGlob(PASSWORD_CREDENTIAL, name)))
+    return;
+  throw new OperatorError({
+    problem: `the keys must be encrypted with the credential ${PASSWORD_CREDENTIAL}, which only the service gets`,
+    fix: 'set key_password_file to a file with the same password',
+  });
 }
 
 /** For the key passwords and PINs that the service cannot read, as `init` or a plain copy leaves them. */

@@ -69,7 +69,9 @@ export async function installOn(
   if (missing !== undefined && values.has('now')) throw missingCa(config, missing);
   if (missing !== undefined) warn(context, explainError(missingCa(config, missing)));
   if (values.has('now')) return startWithBackups(system, context);
-  report(`next: ${next ?? `systemctl ${isEnabled ? 'restart' : 'enable --now'} akamu`}`);
+  report(
+    `${missing ? 'then' : 'next'}: ${next ?? `systemctl ${isEnabled ? 'restart' : 'enable --now'} akamu`}`,
+  );
 }
 
 /** An SQLite path in a secret cannot be rewritten, so the service would start a new database. */

@@ -1,5 +1,15 @@
-import { existsSync, globSync, mkdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import { X509Certificate } from 'node:crypto';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+} from 'node:fs';
 import { join } from 'node:path';
+import { Agent, request } from 'undici';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { FileNode } from '../cluster/testing/file-node.ts';
@@ -145,6 +155,39 @@ test('having waited for a peer does not lift the guard, but giving up does', asy
   await node.stop();
   node.edit(() => text);
   await assertStarts(node);
+});
+
+test('nodes that have all lost their databases do not serve while one holds a revocation', async () => {
+  const [a, b] = [await (await FileNode.create()).start(), await FileNode.create()];
+  const file = join(a.directory, 'leaf');
+  for (const line of [
+    `cert create a.test --out ${file}.crt --key-out ${file}.key`,
+    `revoke ${file}.crt`,
+  ])
+    assert.is((await a.run(...line.split(' '))).code, 0, line);
+  await a.stop();
+  remove(a, 'akamu.db*');
+  b.copyKeys(a);
+  for (const [node, peer] of [
+    [a, b],
+    [b, a],
+  ] as const) {
+    node.edit((text) => `${text}peers = ["${peer.url}"]`);
+    await node.launch();
+  }
+  for (const node of [a, b])
+    await node.until('wait', () => /cluster's data/.test(node.server.engine.unreadyReason ?? ''));
+  assert.is((await a.run('journal', 'held', '--apply', '--yes')).code, 0);
+  await b.ready();
+  const { serialNumber } = new X509Certificate(readFileSync(`${file}.crt`));
+  const { listenAddr } = b.server.config;
+  const dispatcher = new Agent({ connect: { rejectUnauthorized: false } });
+  const { body } = await request(`https://${listenAddr}/ca/crl`, { dispatcher });
+  assert.ok(
+    Buffer.from(await body.bytes()).includes(serialNumber, 0, 'hex'),
+    'the CRL must list it',
+  );
+  await dispatcher.close();
 });
 
 test('a first start that has failed after saving the secret does not block the next', async () => {

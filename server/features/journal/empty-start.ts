@@ -5,6 +5,7 @@
 
 import { existsSync } from 'node:fs';
 import { isEstablishedIn } from '../../../core/crdt/metadata.ts';
+import type { Draft } from '../../../core/crdt/record.ts';
 import { OperatorError, unlessThrown } from '../../../io/operator-error.ts';
 import { withoutTokens } from '../../../io/pki/signer/sealed-secret.ts';
 import type { Store } from '../../../io/store/store.ts';
@@ -56,13 +57,18 @@ export async function emptyStartError(
   const lastResort =
     config.gossip && hold.length > 0
       ? APPLY_HELD
-      : `To start without the data and its revocations, move ${clusterSecretFile(config)} away`;
+      : `To start without the data and its revocations, move ${clusterSecretFile(config)} away, and then import a saved CRL`;
   return new OperatorError({
     problem:
       `this CA has run before, but the database ${databaseName(config.database)} is empty and ` +
       `${location.directories[0]} has no journal to replay, so revoked certificates would be valid again`,
     fix: `mount the node's volumes, restore a backup, or list a node that has the data in [gossip] peers. ${lastResort}`,
   });
+}
+
+/** The entries of a held journal show that the cluster has had data, as `existing_cluster` does. */
+export function withEvidence(gossip: Config['gossip'], held: readonly Draft[]): Config['gossip'] {
+  return gossip?.peers.length && held.length > 0 ? { ...gossip, existingCluster: true } : gossip;
 }
 
 function hasLostData(config: Config, metadata: Metadata): boolean {

@@ -9,6 +9,8 @@ import { entriesOf, LOG } from './logged.ts';
 function grown(early: readonly string[], late: readonly string[]): Cluster {
   const cluster = new Cluster([...early, ...late], { policy: { log: LOG } }, undefined, true);
   cluster.split(early, late);
+  cluster.run(2);
+  cluster.rig('a').administer({ kind: 'stop-waiting' });
   cluster.run(40);
   issue(cluster.rig('a'), 'early.example.com');
   cluster.run(6);

@@ -223,7 +223,7 @@ test('a node that is cut off is backed up, but is not called ready', async () =>
 
 test('without a CA, nothing is started, and the output names the command that creates one', async () => {
   rmSync(CERTIFICATE);
-  assert.match((await install({ options: [] })).output, /akamu ca create .*\nnext: systemctl/);
+  assert.match((await install({ options: [] })).output, /akamu ca create .*\nthen: systemctl/);
   assert.match((await install()).error, 'akamu ca create');
   assert.equal(steps, []);
 });

@@ -88,7 +88,7 @@ test('a CA whose files are gone is not recreated, and the error names them', () 
   const config = configure();
   const gone = `${config.keyFile} and ${config.certFile}\\) are missing, but the database my.db already knows`;
   refuses(config, open(configure()), new RegExp(gone));
-  refuses(config, open(configure()), /copy them from another node, or restore a backup/);
+  refuses(config, open(configure()), /copy them from another node or a backup/);
 });
 
 test("an issuing CA is not created under another CA's root", () => {

@@ -64,7 +64,7 @@ export function requireUnused(knownCa: KnownCa | undefined, id: string, paths: C
       `the files of CA "${id}" (${paths.key} and ${paths.cert}) are missing, but the database ` +
       `${knownCa.database} already knows this CA`,
     fix:
-      'copy them from another node, or restore a backup with --ca-files. For a different CA, ' +
+      'copy them from another node or a backup (see docs/topics/failures.md). For a different CA, ' +
       'choose another id, or keep this database and point [database] url at a new one',
   });
 }
