@@ -230,8 +230,8 @@ test('a second CA under an imported root gets no empty CRL, and shares the impor
     writeFileSync(old.pki.path('lab/root.pem'), old.read('root.pem'));
     old.settings = `is_default = true\n[[ca]]\nid = "lab"\nkey_file = ${path('lab/key.pem')}
 cert_file = ${path('lab/cert.pem')}\nroot_key_file = ${path('root.key')}`;
+    assert.match(await old.run('ca create --ca lab'), 'so it gets no CRL');
     const node = await old.start();
-    assert.match(node.lines.join(), 'no CRL for that root');
     assert.is(await old.served(node, 'lab'), undefined);
     old.crl('own.crl', { [OWN_SERIAL]: 'CACompromise' });
     assert.match(await old.run('ca import @own.crl --ca lab --dry-run'), 'stops CA default');

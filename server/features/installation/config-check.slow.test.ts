@@ -23,6 +23,7 @@ import { SCHEMA } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
 import { openAuthorities, rememberAuthorities } from '../ca/authorities.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
+import { firstSecret, writeSecretFile } from '../ca/authority/files/cluster-secret-file.ts';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { plainConfig } from '../ca/plain-config.ts';
 import { issueToServer } from '../own-tls/own-certificate.ts';
@@ -32,6 +33,8 @@ const UNIT = readFileSync(new URL('../../../../deploy/akamu.service', import.met
 const HTTPS = 'base_url = "https://ca.example.com:8443"\nlisten_addr = "0.0.0.0:8443"\n';
 const TLS = '[tls]\nenabled = true\n';
 const PASSED = /^0 \S+: no errors\n$/;
+const NO_CA_YET =
+  /^0 \S+ warning: CA "default" does not exist here.*akamu ca create\n\S+: no errors\n$/s;
 const before = process.cwd();
 let root = '';
 
@@ -123,12 +126,17 @@ test("the service's user needs every file in use, but not the root key", async (
 });
 
 test("the unit's sandbox applies, as its drop-ins change it", async () => {
+  put({ 'akamu.toml': `[ca]\nkey_password_file = "${root}/home/password"` });
   put({ [`${root}/home/password`]: 'a long enough password', [`${root}/srv/my logs/other`]: '' });
   chmodSync(`${root}/home/password`, 0o600);
   symlinkSync(`${root}/home/password`, 'link');
+  createCas();
   const hidden = '[ca]\nkey_password_file = "link"';
   assert.match(await checkService(hidden), /^1 .*ProtectHome hides it/);
   assert.match(await checkService(hidden, { dropIn: 'ProtectHome=read-only' }), PASSED);
+  rmSync(`${root}/var/lib/akamu/data`, { recursive: true });
+  enter(`${root}/var/lib/akamu`, { 'akamu.toml': '' });
+  createCas();
   const audit = `[server]\naudit_log_file = "${root}/srv/my logs/audit"`;
   const dropIn = `ReadWritePaths="-${root}/srv/my logs"`;
   assert.match(await checkService(audit, { dropIn }), PASSED);
@@ -139,6 +147,9 @@ test("the unit's sandbox applies, as its drop-ins change it", async () => {
 });
 
 test('a journal that is missing or read-only is a warning, and so is a unit that needs it', async () => {
+  const { issuer, keyIds } = createCa(Date.now());
+  const saved = { secret: firstSecret(issuer.key), caKeyIds: [...keyIds] };
+  writeSecretFile('data/ca/cluster-secret.pem', saved);
   await start();
   const directory = `${root}/mnt/journal`;
   const withUnit = (dropIn: string) =>
@@ -156,15 +167,17 @@ test('a journal that is missing or read-only is a warning, and so is a unit that
 });
 
 test('a password may come from a credential, if the service has one', async () => {
+  put({ 'akamu.toml': '[ca]\nkey_password_file = "password"', password: 'a long enough password' });
+  createCas();
   const settings = '[ca]\nrequire_encrypted_key = true';
-  assert.match(await checkService(settings), /^1 .*needs a password/);
+  assert.match(await checkService(settings), /^1 .*is encrypted/);
   const dropIn = 'LoadCredential=akamu-key-password';
   assert.match(await checkService(settings, { dropIn }), PASSED);
-  assert.match(await check(settings), /^0 .*warning: .*needs a password/);
+  assert.match(await check(settings), /^0 .*warning: .*is encrypted/);
 });
 
 test('a missing file is an error, unless the start creates it or does not use it', async () => {
-  assert.match(await check('[ca]\nnext_key_files = ["later.pem"]'), PASSED);
+  assert.match(await check('[ca]\nnext_key_files = ["later.pem"]'), NO_CA_YET);
   assert.match(await check('[ca]\nkey_password_file = "none"'), /^1 .*none: no such file/);
   assert.match(await check('[server]\naudit_log_file = "none/log"'), /^1 .*no such directory/);
   assert.equal(Object.keys(filesIn('.')), ['akamu.toml']);
@@ -194,8 +207,8 @@ test('the database must be readable, and its cluster secret present', async () =
 test("name constraints must allow all of the server's names, also before the CA exists", async () => {
   const good = `${HTTPS}${TLS}[ca]\nname_constraints = ["example.com"]`;
   const bad = `former_base_urls = ["https://old.example.org"]\n${good}`;
-  for (const _ of ['before', 'after']) {
-    assert.match(await check(good), PASSED);
+  for (const passed of [NO_CA_YET, PASSED]) {
+    assert.match(await check(good), passed);
     assert.match(await check(bad), /^1 akamu.toml:1:.*do not allow "old.example.org"/);
     assert.match(await check(bad, '--start-only'), /^0 .*warning: clients will reject/);
     assert.match(await start(), /clients will reject .*old.example.org/);

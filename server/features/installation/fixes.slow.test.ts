@@ -97,6 +97,7 @@ test('a damaged journal', async () => {
 test('the journal of another CA', async () => {
   const node = await backedUp();
   await node.loseVolume();
+  await shell(node, 'akamu ca create');
   await followFix(await node.start(), 'journal-replaced', 'akamu node accept-loss');
 });
 
