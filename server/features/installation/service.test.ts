@@ -465,7 +465,7 @@ test('the service is given a copied password, and one that 0.9 installed keeps i
       const failing = {
         test: (line) => line.endsWith(`-r ${file}`) && !calls.includes(`chown root:akamu ${file}`),
       } as RegExp;
-      assert.match(await install({ failing }), /let the group akamu read.*next: systemctl/s);
+      assert.match(await install({ failing }), /let the group akamu read.*then: systemctl/s);
       assert.equal(
         [installedPasswords(), statSync(root + file).mode & 0o777],
         [[`${file} secret`], 0o640],
