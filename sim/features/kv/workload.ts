@@ -54,7 +54,7 @@ function requestedLease(command: unknown): string | undefined {
   return kind === 'kv-lease' ? `kv/${key}` : undefined;
 }
 
-/** A new node that knows of lost data waits for an operator. No command here ends that wait. */
+/** A new node that cannot rule out lost data waits for an operator. No command here ends that wait. */
 function deadEnd(world: WorldView): DeadEnd | undefined {
   const { cluster, options } = world;
   const waiting = cluster.filter(({ disk }) => !disk.metadata.has(ESTABLISHED));
@@ -64,7 +64,10 @@ function deadEnd(world: WorldView): DeadEnd | undefined {
   const isLost = world.ledger.replacements.has('emptied') || cluster.length < options.nodes;
   // Nodes that meet an invited one before they have founded the cluster must assume the same.
   const seemsLost = isLost || (isInvited && waiting.length === cluster.length);
-  return world.excused('nothing-to-copy', (hasPart || isInvited) && !hasSource && seemsLost)
+  // A listed peer was destroyed before the others had founded the cluster.
+  const awaitsPeer = waiting.length === cluster.length && cluster.length < options.nodes;
+  const isStuck = (hasPart || isInvited || awaitsPeer) && !hasSource && seemsLost;
+  return world.excused('nothing-to-copy', isStuck)
     ? { reason: 'a new node waits for data that is lost', blocks: 'everything' }
     : undefined;
 }
