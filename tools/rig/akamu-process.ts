@@ -95,7 +95,8 @@ export class AkamuProcess extends ServerProcess {
   readonly issuerFile: string;
   readonly trustFile: string;
   #options: AkamuOptions;
-  #hasLaunched = false;
+  /** The IDs of the CAs that it has had, and so never creates again. */
+  readonly #hadCas = new Set<string>();
 
   private constructor(options: AkamuOptions, port: number, adminPort: number, estPort?: number) {
     const { directory, tls } = options;
@@ -187,11 +188,13 @@ export class AkamuProcess extends ServerProcess {
     this.#configure({ program });
   }
 
-  /** Runs `akamu ca create` for each CA that has no certificate. The first launch does so itself. */
+  /** Runs `akamu ca create` for each new CA that has no certificate. A launch does so itself. */
   createCas(): void {
     const { clock, environment } = this.#options;
     const { ca } = parse(readFileSync(this.configFile, 'utf8')) as { ca: Record<string, string>[] };
     for (const { id, cert_file: certFile } of ca) {
+      if (this.#hadCas.has(id!)) continue;
+      this.#hadCas.add(id!);
       if (existsSync(resolve(this.directory, certFile!))) continue;
       const args = [ENTRY_POINT, 'ca', 'create', '--ca', id!, '--config', this.configFile];
       execFileSync(process.execPath, [...(clock?.nodeArguments ?? []), ...args], {
@@ -205,8 +208,7 @@ export class AkamuProcess extends ServerProcess {
   override launch(nodeArguments: readonly string[] = this.#options.nodeArguments ?? []): void {
     const { program = ENTRY_POINT, clock } = this.#options;
     // Earlier releases create their CAs at the first start.
-    if (!this.#hasLaunched && program === ENTRY_POINT) this.createCas();
-    this.#hasLaunched = true;
+    if (program === ENTRY_POINT) this.createCas();
     super.launch([
       HEAP_FLAG,
       ...(clock?.nodeArguments ?? []),
