@@ -9,7 +9,7 @@ import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
 import { concludeJoinRequest, makeJoinRequest } from '../../../io/peer/channel/join-config.ts';
 import { PeerClient, type PeerResponse } from '../../../io/peer/https-client.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
-import { type ClientTls, hostTls } from '../../../io/pki/client-tls.ts';
+import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import { printable } from '../../../io/printable.ts';
 import { stableAddress } from '../../../io/stable-address.ts';
 import { checkFormat } from '../../config/setting/format.ts';
@@ -77,17 +77,6 @@ export async function fetchJoinConfig(
   } finally {
     client.close();
   }
-}
-
-/** One of these gossip URLs at which a node responds, which it does by refusing an empty request. */
-export async function findRunningNode(urls: readonly string[]): Promise<string | undefined> {
-  const client = new PeerClient(hostTls);
-  const request = { ...GOSSIP_PATHS.settings, headers: {}, body: new Uint8Array() };
-  const refusals = await Promise.all(
-    urls.map((url) => client.post({ ...request, url }).then(refusalIn, () => undefined)),
-  );
-  client.close();
-  return urls.find((_, index) => refusals[index] !== undefined);
 }
 
 /** Explains an error response. Undefined if it did not clearly come from an Akamu node. */

@@ -28,7 +28,10 @@ const UNREACHABLE: readonly (string | undefined)[] = [
   'ETIMEDOUT',
   'UND_ERR_CONNECT_TIMEOUT',
 ];
-const NO_NODE_ID: ProbeFailure = { reason: 'the response has no node ID', isListening: true };
+export const NO_NODE_ID: ProbeFailure = {
+  reason: 'the response has no node ID',
+  isListening: true,
+};
 
 export async function findRunningNodes(
   config: Config,

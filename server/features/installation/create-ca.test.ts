@@ -152,6 +152,8 @@ test('a node without data creates no root while its cluster runs, or if it is a 
   ];
   await refuses(emptied, /the running peer/);
   await refuses(await FileNode.create(`peers = ["${first.url}"]`), /the running peer/);
+  const single = await (await singleNode()).start();
+  await refuses(await FileNode.create(`peers = ["${single.url}"]`), /the running peer/);
   await refuses(member, /existing_cluster = true/);
   await first.stop();
   await create(emptied);

@@ -33,7 +33,7 @@ import { previewFiles } from '../ca/preview.ts';
 import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { peek, peekCaDatabase } from '../ca/stored.ts';
 import { findCertificates } from '../certificates/queries/certificates.ts';
-import { findRunningNode } from '../cluster/fetch-settings.ts';
+import { findRunningNodes, NO_NODE_ID } from '../cluster/running-nodes.ts';
 import { requireServicePassword } from './service-access.ts';
 
 type Metadata = ReadonlyMap<string, string>;
@@ -111,7 +111,12 @@ async function refuseLost(config: Config, ca: AuthorityConfig, metadata: Metadat
   const secret = clusterSecretFile(config);
   if (existsSync(secret) && config.ca.every(isAbsent) && !existsSync(caPaths(ca).rootCert))
     throw existsElsewhere(ca, `the cluster secret ${resolve(secret)}`);
-  const peer = await findRunningNode(config.gossip?.peers ?? []);
+  const { running, failures } = await findRunningNodes(config, config.gossip?.peers ?? []);
+  // A peer in single-node mode responds without its ID.
+  const [peer] = [
+    ...running.values(),
+    ...failures.keys().filter((url) => failures.get(url) === NO_NODE_ID),
+  ];
   if (peer !== undefined) throw existsElsewhere(ca, `the running peer ${peer}`);
 }
 
