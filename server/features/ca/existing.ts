@@ -56,8 +56,8 @@ export function refuseMarkedCa(ca: Ca): void {
 
 export function existsElsewhere({ id, certFile }: Ca, evidence: string): CaError {
   return new CaError({
-    problem: `${resolve(certFile)} is missing, but ${evidence} shows that CA "${id}" exists`,
-    fix: `${FIND_FILES}. Only to start over with a new root, remove that`,
+    problem: `${resolve(certFile)} is missing, but ${evidence} shows that CA "${id}" may exist`,
+    fix: `${FIND_FILES}. Only for a new root, first remove that setting, file or peer`,
   });
 }
 
