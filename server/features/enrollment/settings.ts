@@ -18,7 +18,9 @@ import type { Path } from '../../config/locate.ts';
 import { UNLESS_DEFAULT } from '../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
 import { type Violation, violation } from '../../config/violation.ts';
+import { CLIENT_SETTINGS } from '../../openid/settings.ts';
 import { profilesIn } from '../ca/settings/profiles.ts';
+import { REMINDER_SETTINGS } from './reminder-setting.ts';
 
 const TOKENS = {
   issuer: {
@@ -51,6 +53,8 @@ const TOKENS = {
     doc: 'With this, people log in at BASE_URL/login/PROFILE, and EST accepts no tokens for the profile.',
     breaks: 'The provider must allow the redirect URI BASE_URL/login/PROFILE/callback.',
   },
+  ...CLIENT_SETTINGS,
+  ...REMINDER_SETTINGS,
   scopes: {
     type: 'texts',
     scope: 'cluster',

@@ -7,6 +7,7 @@ import type { Config, Settings } from '../../config/config.ts';
 import { UNLESS_DEFAULT } from '../../config/setting/restriction.ts';
 import type { Setting, SettingTable, Values } from '../../config/setting/setting.ts';
 import { type Violation, violation } from '../../config/violation.ts';
+import { CLIENT_SETTINGS } from '../../openid/settings.ts';
 
 const ROLE_VALUES = {
   administrator: valuesFor('administrator', 'pki-admins'),
@@ -42,13 +43,7 @@ const OIDC = {
     example: 'a-secret',
     doc: "Akamu's client secret at the provider.",
   },
-  client_auth_method: {
-    type: 'choice',
-    scope: 'cluster',
-    values: ['client_secret_post', 'client_secret_basic'] as const,
-    default: 'client_secret_post',
-    doc: 'How to send the client secret, unless the provider offers only the other method.',
-  },
+  ...CLIENT_SETTINGS,
   console_url: {
     type: 'text',
     scope: 'node',
