@@ -7,7 +7,7 @@ import { Cluster } from '../../../testing/cluster.ts';
 import { refused } from '../../../testing/expect.ts';
 import { type HolderSample, holderDer } from '../../../testing/holder-der.ts';
 import { encodeCsr, POLICY, PRIMITIVES, plainIssue, Rig } from '../../../testing/rig.ts';
-import type { IssueRequest } from '../../ca/issuance.ts';
+import { type IssueRequest, MAIL_PURPOSE } from '../../ca/issuance.ts';
 import type { Profile } from '../../ca/profile.ts';
 import type { Rules } from '../contract/rules.ts';
 import { hasAcmeNames, mailTerms } from '../orders/profile.ts';
@@ -35,7 +35,8 @@ function profile(
 
 const PROFILES = new Map<string, Profile>([
   ['open', profile([])],
-  ['mail', profile(['email:.*'])],
+  ['mail', profile(['email:.*'], { purposes: [CLIENT_AUTH, MAIL_PURPOSE] })],
+  ['staff', profile(['email:.*@a\\.test'])],
   ['people', profile(['cn:.*', 'email:.*@a\\.test', 'upn:.*@a\\.test'], {}, ['manual'])],
   ['mesh', profile(['uri:spiffe://a\\.test/.*', 'uri:urn:.*', 'dns:.*\\.a\\.test'])],
   ['servers', profile(['cn:.*'], { purposes: [SERVER_AUTH] })],
@@ -98,8 +99,20 @@ test('an identity needs a pattern of its own type that matches all of it', () =>
   assert.is(outcome(rig, 'mesh', 'uri:spiffe://a.test/web', 'dns:web.a.test'), 'issued');
 });
 
-test('an email pattern on its own gives operators nothing new', () => {
-  assert.match(outcome(rigWith(), 'mail', 'email:j@a.test'), /"email" is not supported/);
+test('an email pattern lets operators certify an address, but not for S/MIME', () => {
+  const rig = rigWith();
+  assert.is(outcome(rig, 'staff', 'email:j@a.test'), 'issued');
+  assert.match(outcome(rig, 'staff', 'email:j@b.test'), /does not allow the email address/);
+  assert.match(outcome(rig, 'staff', 'email:j@a.test', 'dns:a.test'), /does not allow the DNS/);
+  for (const profile of ['mail', 'open', undefined]) {
+    assert.match(outcome(rig, profile, 'email:j@a.test'), /"email" is not supported/);
+  }
+});
+
+test('an email pattern gives ACME clients no address', () => {
+  const order = { identifiers: [nameOf('email:j@a.test')], profile: 'staff' };
+  const response = Client.registered(rigWith()).post('/acme/new-order', order);
+  refused(response, 'unsupportedIdentifier', /is not supported/);
 });
 
 test('the gate refuses what is not canonical, or cannot be in one certificate', () => {
@@ -162,7 +175,7 @@ test('ACME clients get no identities, and still get the hostnames of such a prof
   }
   assert.is(client.order(['web.a.test'], { profile: 'mesh' }).status, 201);
   const orderable = [...PROFILES].filter(([, each]) => hasAcmeNames(each)).map(([name]) => name);
-  assert.equal(orderable, ['open', 'mesh', 'hosts']);
+  assert.equal(orderable, ['open', 'mail', 'mesh', 'hosts']);
 });
 
 test('no identity is issued while a node runs an earlier release', () => {

@@ -8,7 +8,7 @@ import { chainConstraintError } from '../../../lib/names/name-constraints.ts';
 import { hostOf, IDENTITY_TYPES, NAME_TYPES } from '../../../lib/names/name-types.ts';
 import { isAmbiguousHostname, wordInCommonName } from '../../../lib/names/person.ts';
 import { isSpiffeId } from '../../../lib/names/uri.ts';
-import { isForServers } from '../../ca/issuance.ts';
+import { isForServers, MAIL_PURPOSE } from '../../ca/issuance.ts';
 import { allowsIdentities, hasPatternFor, matchesPattern } from '../../ca/name-patterns.ts';
 import type { CaPolicy } from '../../ca/policy.ts';
 import type { Profile } from '../../ca/profile.ts';
@@ -25,14 +25,17 @@ export interface Applicant {
 
 /**
  * Whether these rules apply to a manual request. They then cover all of its names, so its email addresses
- * need a pattern and not the settings for S/MIME.
+ * need a pattern and not the settings for S/MIME. An `email:` pattern alone never allows S/MIME.
  */
 export function isForIdentities(
   names: readonly Identifier[],
   profile: Profile | undefined,
 ): boolean {
-  const hasIdentity = names.some(({ type }) => IDENTITY_TYPES.includes(type));
-  return hasIdentity || allowsIdentities(profile?.allowedIdentifiers ?? []);
+  const { allowedIdentifiers: patterns = [], terms } = profile ?? {};
+  const namesPeople = hasPatternFor(patterns, 'email') && !terms?.purposes.includes(MAIL_PURPOSE);
+  const isIdentity = ({ type }: Identifier) =>
+    type === 'email' ? namesPeople : IDENTITY_TYPES.includes(type);
+  return names.some(isIdentity) || allowsIdentities(patterns);
 }
 
 /** Why one certificate cannot have all of these names; undefined if it can. */

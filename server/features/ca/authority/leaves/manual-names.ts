@@ -77,7 +77,8 @@ function namesInCsr(
   added: readonly WrittenName[],
   patterns: Patterns,
 ): readonly WrittenName[] {
-  if (!allowsIdentities(patterns)) {
+  const allowsHosts = patterns.length === 0 || patterns.some((text) => !text.startsWith('email:'));
+  if (allowsHosts && !allowsIdentities(patterns)) {
     const own = [...csr.commonNames, ...csr.altNames];
     // Next to a host, an email address in a CSR is the administrator's contact.
     const hasHost = [...added, ...own].some(({ name }) => name.type !== 'email');
