@@ -38,6 +38,6 @@ function lookUp(parent: Json, path: string): readonly Json[] {
 }
 
 /** Some providers send the flag as a string. */
-function hasVerifiedEmail({ email_verified: flag }: JsonObject): boolean {
+export function hasVerifiedEmail({ email_verified: flag }: JsonObject): boolean {
   return flag === true || flag === 'true';
 }

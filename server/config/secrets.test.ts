@@ -95,4 +95,11 @@ test('an error excerpt shows no secret, whatever is wrong around it', () => {
   assert.not.match(shown('[database]\npasword = 123456'), '123456');
 });
 
+test('an error excerpt shows a template or a pattern for addresses', () => {
+  for (const name of ['email:{email:user}@a.test', '{upn:user}@a.test', 'email:.+@a']) {
+    assert.match(shown(`[tokens.a]\nnames = ["${name}"] x`), name);
+  }
+  assert.not.match(shown('base_url = "email://u:{hunter2}@h"'), 'hunter2');
+});
+
 test.run();

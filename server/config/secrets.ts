@@ -107,8 +107,10 @@ function isWithin(inner: Span, outer: Span | undefined): boolean {
 
 /** A URL with credentials or a query, or other settings that an unclosed quote or bracket swallowed. */
 function mayHoldSecret(written: string): boolean {
-  const colon = written.indexOf(':');
-  if (colon >= 0 && written.includes('@', colon)) return true;
+  // The colons in a template or a pattern for addresses precede no password.
+  const rest = written.replace(/^["'](?:email|upn|cn):|\{[\w./:-]+\}/g, '');
+  const colon = rest.indexOf(':');
+  if (colon >= 0 && rest.includes('@', colon)) return true;
   return /[=\n]/.test(written) || (written.includes('://') && written.includes('?'));
 }
 

@@ -20,6 +20,8 @@ export function describeUnknownKey(
 ): { readonly message: string; readonly fix: string } {
   const where = label === '' ? '' : ` in ${label}`;
   const message = `unknown ${label === '' ? 'key or section' : 'key'} ${quote(key)}${where}`;
+  const own = Object.keys(siblings).find((name) => siblings[name]!.knownAs === key);
+  if (own !== undefined) return { message, fix: `use ${own} instead` };
   const close = nearest(key, Object.keys(siblings));
   const isShortForm = label !== '' && close === undefined && isTable(value);
   const form = isShortForm ? wholeForm(key, siblings, label) : [];

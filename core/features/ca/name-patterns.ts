@@ -12,11 +12,38 @@ interface Pattern {
 /** Each profile's patterns are compiled once. */
 const COMPILED = new WeakMap<readonly string[], readonly Pattern[]>();
 
+/** An escape, a class, a repetition count, the start of a group, or one character. */
+const TOKEN = /\\.|\[(?:\\.|[^\]\\])*\]|\{[\d,]+\}|\(\?:|./gsu;
+/** Lookarounds, backreferences and escapes of several characters. */
+const BEYOND_TOKENS = /\(\?[^:]|\\[^\WdDsSwW]/;
+
 /** Whether any of the patterns matches the name. */
 export function matchesPattern(patterns: readonly string[], { type, value }: Identifier): boolean {
   const compiled = COMPILED.get(patterns) ?? patterns.map(compile);
   COMPILED.set(patterns, compiled);
   return compiled.some((pattern) => pattern.type === type && pattern.expression.test(value));
+}
+
+/** False only if no pattern matches the name, whatever text of `characters` replaces each `gap`. */
+export function mayMatchPattern(
+  patterns: readonly string[],
+  { type, value }: Identifier,
+  gap: string,
+  characters: readonly string[],
+): boolean {
+  if (!value.includes(gap)) return matchesPattern(patterns, { type, value });
+  // A token that can match within a gap may stay in front of it, or end it.
+  const widen = (token: string): string => {
+    if (/^[(){|*+?^$]/.test(token)) return token;
+    const expression = new RegExp(token, 'u');
+    return characters.some((each) => expression.test(each)) ? `(?:${token}|\\0|(?=\\0))` : token;
+  };
+  const widened = patterns.map((text) => {
+    return text.replace(/(?<=:).*/s, (rest) =>
+      BEYOND_TOKENS.test(rest) ? '.*' : rest.replace(TOKEN, widen),
+    );
+  });
+  return matchesPattern(widened, { type, value: value.replaceAll(gap, '\0') });
 }
 
 export function hasPatternFor(patterns: readonly string[], type: IdentifierType): boolean {

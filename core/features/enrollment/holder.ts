@@ -28,7 +28,12 @@ import {
   workloadOf,
 } from '../acme/records/enrolled.ts';
 import { ACCOUNT } from '../acme/records/kinds.ts';
-import { accountStatus, certificateSpec, eabRecordOf } from '../acme/records/records.ts';
+import {
+  accountStatus,
+  certificateSpec,
+  eabRecordOf,
+  type RecordSource,
+} from '../acme/records/records.ts';
 import { serialKeys, showsRevocation } from '../acme/records/revoked-serial.ts';
 import { type Problem, problem } from '../acme/web/problem.ts';
 import { ENROLL_AGAIN, missingRecord, type Proof } from './authenticate.ts';
@@ -101,9 +106,12 @@ export function contactIn({ credential, identifiers }: EnrollCommand): readonly 
   return identifiers.filter(({ type }) => type === 'email').map(({ value }) => `mailto:${value}`);
 }
 
+export function workloadAccountId(source: RecordSource, { profile, issuer, subject }: Workload) {
+  return accountId(source, ['token', profile, issuer, subject]);
+}
+
 function workloadHolder(tx: Transaction, workload: Workload, command: EnrollCommand): Holder {
-  const { profile, issuer, subject } = workload;
-  const id = accountId(tx, ['token', profile, issuer, subject]);
+  const id = workloadAccountId(tx, workload);
   const account = tx.get(ACCOUNT.name, id);
   if (account !== undefined && accountStatus(tx, account) !== 'valid') {
     throw denied(`the account ${id} of the token's subject is deactivated`);
@@ -152,7 +160,7 @@ function passwordHolder(tx: Transaction, kid: string, command: EnrollCommand): D
   return { account, isNew: true, grantedBy: kid, newBinding: binding, identifiers };
 }
 
-function accountId({ primitives }: Transaction, parts: readonly string[]): string {
+function accountId({ primitives }: RecordSource, parts: readonly string[]): string {
   return toId(primitives.sha256(`keyless/${JSON.stringify(parts)}`).subarray(0, 20));
 }
 

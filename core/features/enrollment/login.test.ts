@@ -116,6 +116,30 @@ test("a person's address keeps its local part, and may have an apostrophe or a p
   refuses(rig, 403, /must be one verified address/, login(rig, { email_verified: false }), VPN);
 });
 
+test('the allowed names for hosts keep no address out, but a denied name does', () => {
+  const rig = rigWith({ permitted: { dns: ['.internal.example.com'], ip: [] } });
+  enrolled(rig, login(rig), VPN);
+  enrolled(withSection(rig, 'token'), bearer(rig, { sub: 'u2' }), VPN);
+  const denying = rigWith({ excluded: { dns: ['example.com'] } });
+  refuses(denying, 403, /is excluded/, login(denying), VPN);
+});
+
+test('a refusal says why a claim that the issuer has does not count', () => {
+  const rig = rigWith();
+  const without = (claim: string, more: JsonObject = {}): Credential => {
+    const { [claim]: _, ...claims } = claimsOf(rig, more);
+    return { type: 'login', claims };
+  };
+  for (const [credential, reason] of [
+    [without('email_verified'), /"email_verified" is missing$/],
+    [login(rig, { email_verified: 'false' }), /"email_verified" is not true$/],
+    [without('email', { email_verified: false }), /"email" is missing$/],
+    [without('groups', { _claim_names: { groups: 'src1' } }), /only a link.*too many groups$/],
+  ] as const) {
+    refuses(rig, 403, reason, credential, VPN);
+  }
+});
+
 test("a workload's address may differ only in the case of its domain", () => {
   const rig = withSection(new Rig(), 'token');
   for (const email of ["o'brien@example.com", 'jane+vpn@example.com']) {

@@ -93,6 +93,13 @@ test('a value is copied as it is, also from a number or a nested claim', () => {
   assert.is(filled('uri:a://b/{repo:path}/{https://a.test/t}', claims), 'a://b/Acme/web.app/x');
 });
 
+test("a claim's name can have a colon, but a mistaken modifier is no such name", () => {
+  const claims = { 'cognito:username': 'jane', 'custom:mail': 'jane@a.test' };
+  assert.is(filled('email:{cognito:username}@a.test', claims), 'jane@a.test');
+  assert.is(filled('email:{custom:mail:user}@a.test', claims), 'jane@a.test');
+  assert.not.ok(readTemplate('email:{email:usr}@a.test').ok);
+});
+
 test('an email address counts only if it is verified', () => {
   const name = (more: JsonObject) =>
     filled('email:{email:user}@example.test', { email: 'A.b@example.test', ...more });

@@ -91,7 +91,7 @@ export function sampleOf({ type, literals }: NameTemplate): Identifier {
 /** A reason that blames a claim reveals nothing of the template. */
 export function fillTemplate(template: NameTemplate, claims: JsonObject, isPerson = false): Filled {
   const { type, literals, placeholders } = template;
-  const form = isPerson && type === 'email' ? PERSONAL_MAILBOX : FORMS[type];
+  const form = formOf(template, isPerson);
   let text = literals[0]!;
   for (const [at, { claim, modifier }] of placeholders.entries()) {
     const unfit = (must: string) => ({ ok: false, claim, reason: `must ${must}` }) as const;
@@ -110,10 +110,23 @@ export function fillTemplate(template: NameTemplate, claims: JsonObject, isPerso
   return NAME_TYPES[type].read(text);
 }
 
-/** A claim's own name can have a colon too, if it is a URL. */
+/** The characters that claims can put into a name. */
+export function charactersOf(template: NameTemplate, isPerson: boolean): readonly string[] {
+  const ascii = Array.from({ length: 128 }, (_, code) => String.fromCharCode(code));
+  const allowed = ascii.filter((each) => formOf(template, isPerson).value.test(`x${each}`));
+  const hasPath = template.placeholders.some(({ modifier }) => modifier === 'path');
+  return hasPath ? [...allowed, '/'] : allowed;
+}
+
+function formOf({ type }: NameTemplate, isPerson: boolean) {
+  return isPerson && type === 'email' ? PERSONAL_MAILBOX : FORMS[type];
+}
+
+/** A claim's own name can have a colon too. A mistaken modifier must not pass for such a name. */
 function readPlaceholder(text: string): NameTemplate['placeholders'][number] {
   const [, claim = text, modifier = ''] = /^(.+):(\w+)$/.exec(text) ?? [];
-  return { claim, modifier };
+  const isModifier = /^(?:path|user|lower|upper)$/i.test(modifier) || /^(?:email|upn)$/.test(claim);
+  return isModifier ? { claim, modifier } : { claim: text, modifier: '' };
 }
 
 function userAtDomainOf(ending: string, address: string): string | undefined {

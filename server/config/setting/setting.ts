@@ -10,6 +10,8 @@ export interface Common {
   readonly doc: string;
   /** What goes wrong with a bad value, where that is not obvious. */
   readonly breaks?: string;
+  /** What other sections or programs call this setting. The error for that key points here. */
+  readonly knownAs?: string;
   /** A change takes effect without a restart. In a section, this covers all its settings. */
   readonly reloadable?: true;
 }

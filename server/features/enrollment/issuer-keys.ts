@@ -148,7 +148,7 @@ function keySetIn(document: unknown, source: string): JSONWebKeySet {
     kty !== undefined && kty !== 'oct' && d === undefined;
   if (Array.isArray(keys) && keys.every(isJsonObject) && keys.some(isPublic)) return { keys };
   throw new OperatorError({
-    problem: `${source} has no public key in a JSON Web Key Set`,
+    problem: `${source} ${document === undefined ? 'is not valid JSON' : 'has no public key in a JSON Web Key Set'}`,
     fix: 'use the issuer\'s public keys, in the form {"keys": [...]}',
   });
 }

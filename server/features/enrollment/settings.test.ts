@@ -8,8 +8,9 @@ import { collectWarnings } from '../../config/warnings.ts';
 import { readConfig } from '../../testing/config.ts';
 import { joinedConfig } from '../cluster/joined-config.ts';
 import { sharedSettings } from '../cluster/shared-settings.ts';
-import { tokenRules } from './settings.ts';
+import { sectionWarnings, tokenRules } from './settings.ts';
 import { PROFILE, section } from './testing/issuer.ts';
+import { peopleSettings } from './testing/person.ts';
 
 const ISSUER = 'https://issuer.test';
 const ENTRA = 'https://login.microsoftonline.com';
@@ -60,6 +61,7 @@ test('a dangerous or useless section is refused', () => {
     [section('ftp://127.0.0.1'), 'cannot be fetched securely'],
     [section(ISSUER, 'jwks_url = "http://10.0.0.1/keys"'), 'cannot be fetched securely'],
     [section(ISSUER, 'jwks_url = "https://a.test"\njwks_file = "a"'), 'are both set'],
+    [GOOD.replace('audience =', 'client_id ='), 'use audience instead'],
     [names(), 'has 0 elements'],
     [names('dns:{a}'), 'lower-case domain'],
     [names('email:{a}@ci.test'), 'has no "email:" pattern'],
@@ -69,6 +71,30 @@ test('a dangerous or useless section is refused', () => {
   }
   assert.is(errors(section('kubernetes/serviceaccount', 'jwks_file = "jwks.json"')), '');
   assert.is(errors(section('http://[::1]:7000')), '');
+});
+
+test('a section that cannot work loads, but fails the check', () => {
+  const staff = peopleSettings(ISSUER);
+  const verdict = (text: string, { config } = loaded(text)) =>
+    sectionWarnings(config)
+      .map(({ blocksClients, message }) => `${blocksClients ? 'fails' : 'warns'}: ${message}`)
+      .join();
+  for (const [old, written, expected] of [
+    ['"ec:P-256"', '"ed25519", "rsa:3072"', /^$/],
+    ['"ec:P-256"', '"ed25519", "ml-dsa-65"', /^fails: browsers cannot import/],
+    ['eku = ["client_auth"]', '', /^fails: servers will reject/],
+    ['"client_auth"', '"email_protection"', /^warns: servers will reject/],
+    ['eku =', 'key_usage = ["key_encipherment"]\neku =', /^fails: .*key_usage suits none/],
+    ['hidden-secret', 'hidden-secret ', /^fails: client_secret in \S+ has white space/],
+    ['hidden-client', ' hidden-client', /^fails: audience/],
+    ['["hidden-group", "hidden-other"]', '"vpn "', /^fails: groups/],
+    ['hidden-other', 'hidden-other ', /^warns: groups/],
+  ] as const) {
+    assert.match(verdict(staff.replace(old, written)), expected, written);
+  }
+  const { config, ...file } = loaded(GOOD);
+  const { estListenAddr: _, ...withoutEst } = config;
+  assert.match(verdict('', { ...file, config: withoutEst }), /^fails: .*EST is off/);
 });
 
 test('a public issuer needs a numeric ID that no one else can have', () => {

@@ -11,6 +11,7 @@ import {
 } from '../../../core/features/enrollment/name-template.ts';
 import { EDITABLE_CLAIMS } from '../../../core/lib/claims.ts';
 import { isConfidential } from '../../../io/http/secure-fetch.ts';
+import { OID } from '../../../io/pki/x509/oids.ts';
 import { quote } from '../../../io/printable.ts';
 import type { Config, Settings } from '../../config/config.ts';
 import type { Diagnostic } from '../../config/error.ts';
@@ -19,7 +20,8 @@ import { UNLESS_DEFAULT } from '../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
 import { type Violation, violation } from '../../config/violation.ts';
 import { CLIENT_SETTINGS } from '../../openid/settings.ts';
-import { profilesIn } from '../ca/settings/profiles.ts';
+import { isUsable } from '../ca/authority/leaves/purposes.ts';
+import { type NamedProfile, profilesIn, usagesOf } from '../ca/settings/profiles.ts';
 import { REMINDER_SETTINGS } from './reminder-setting.ts';
 
 const TOKENS = {
@@ -38,6 +40,7 @@ const TOKENS = {
     required: true,
     example: 'https://ca.example.com',
     doc: 'A value that the "aud" claim must have. With client_secret, it is the client ID.',
+    knownAs: 'client_id',
     breaks: 'Any other service that receives tokens for this audience can enroll with them.',
   },
   client_secret: {
@@ -160,6 +163,9 @@ const PERSONAL_TENANT = '9188040d-6c67-4c5b-b112-36a304b66dad';
 const ENTRA_HOST = /^(login|sts)\.(partner\.)?(microsoft(online)?|windows|chinacloudapi)\.\w+$/;
 const ANY_TENANT = ['common', 'organizations', 'consumers', '{tenantid}', PERSONAL_TENANT];
 
+/** A warning that fails `config check`. The file still loads, because a backup may have it. */
+export const BLOCKS = { blocksClients: true, reportedAs: 'warning' } as const;
+
 export interface TokenConfig extends Values<typeof TOKENS> {}
 export type LoginConfig = TokenConfig & { readonly clientSecret: string };
 
@@ -170,7 +176,7 @@ declare module '../../config/config.ts' {
 export const settings: Settings = {
   groups: [{ order: 85, keys: SECTIONS }],
   errors: [claimErrors, keyErrors, nameErrors, loginErrors, identityErrors].map(forEachSection),
-  warnings: [listenerWarnings, missingTenantClaims, forEachSection(wildcardWarnings)],
+  warnings: [sectionWarnings],
   reloadErrors: removedClaims,
 };
 
@@ -189,6 +195,16 @@ export function tokenRules({ tokens }: Config): ReadonlyMap<string, TokenRule> {
 
 export function isForPeople(section: TokenConfig | undefined): section is LoginConfig {
   return section?.clientSecret !== undefined;
+}
+
+export function sectionWarnings(config: Config): readonly Violation[] {
+  const checks = [tenantWarnings, wildcardWarnings, paddingWarnings, profileWarnings];
+  return [listenerWarnings, ...checks.map(forEachSection)].flatMap((check) => check(config));
+}
+
+/** A file that has loaded has a profile for each section. */
+export function profileOf(config: Config, section: string): NamedProfile {
+  return profilesIn(config).find(({ name }) => name === section)!;
 }
 
 function forEachSection(check: typeof nameErrors): (config: Config) => readonly Violation[] {
@@ -313,15 +329,53 @@ function missingClaimOf({ issuer, claims }: TokenConfig): string | undefined {
   return [...claims].some(identifies) ? undefined : advised;
 }
 
-/** The sections that refuse every token. A start warns of them, and `config check` fails. */
-export function missingTenantClaims({ tokens }: Config): readonly Violation[] {
-  return [...tokens].flatMap(([name, section]) => {
-    const claim = missingClaimOf(section);
-    if (claim === undefined) return [];
-    const message = `[tokens.${name}] refuses every token, because ${NO_TENANT}`;
-    const fix = `also require the claim "${claim}", with its exact value`;
-    return { paths: [['tokens', name, 'claims']], message, fix, reportedAs: 'warning' };
-  });
+function tenantWarnings(name: string, section: TokenConfig): readonly Violation[] {
+  const claim = missingClaimOf(section);
+  if (claim === undefined) return [];
+  const message = `[tokens.${name}] refuses every token, because ${NO_TENANT}`;
+  const fix = `also require the claim "${claim}", with its exact value`;
+  return blocking(['tokens', name, 'claims'], message, fix);
+}
+
+function paddingWarnings(name: string, section: TokenConfig): readonly Violation[] {
+  const { issuer, audience, clientSecret = '', claims } = section;
+  const isPadded = (text: string) => text !== text.trim();
+  const check = (path: Path, values: readonly string[]): readonly Violation[] => {
+    if (!values.some(isPadded)) return [];
+    const message = `${path.at(-1)} in [tokens.${name}] has white space around its value`;
+    const paths = [['tokens', name, ...path]];
+    return [{ paths, message, fix: 'remove it', ...(values.every(isPadded) && BLOCKS) }];
+  };
+  const texts = Object.entries({ issuer, audience, client_secret: clientSecret });
+  return [
+    ...texts.flatMap(([key, text]) => check([key], [text])),
+    ...[...claims].flatMap(([claim, value]) => check(['claims', claim], [value].flat())),
+  ];
+}
+
+function profileWarnings(name: string, section: TokenConfig, config: Config): readonly Violation[] {
+  const { path, profile } = profileOf(config, name);
+  const { purposes, keyUsages } = usagesOf(profile);
+  if (!isUsable(purposes, keyUsages)) {
+    const message = `[tokens.${name}] admits nobody: the profile's key_usage suits none of its eku`;
+    return blocking([...path, 'key_usage'], message, 'add "digital_signature"');
+  }
+  if (!isForPeople(section)) return [];
+  const types = profile.allowedKeyTypes;
+  if (types.length > 0 && !types.some((type) => /^(?:rsa|ec):/.test(type))) {
+    const message = `browsers cannot import the keys that [tokens.${name}] would generate`;
+    return blocking([...path, 'allowed_key_types'], message, 'add "rsa:2048" or "ec:P-256"');
+  }
+  if (purposes.includes(OID.clientAuth)) return [];
+  const message = `servers will reject the client certificates of [tokens.${name}]`;
+  const paths = [[...path, 'eku'], path];
+  // People may log in only for S/MIME.
+  const severity = !purposes.includes(OID.emailProtection) && BLOCKS;
+  return [{ paths, message, fix: 'add "client_auth" to the profile\'s eku', ...severity }];
+}
+
+function blocking(path: Path, message: string, fix: string): readonly Violation[] {
+  return [{ paths: [path], message, fix, ...BLOCKS }];
 }
 
 function wildcardWarnings(name: string, { claims }: TokenConfig): readonly Violation[] {
@@ -332,15 +386,13 @@ function wildcardWarnings(name: string, { claims }: TokenConfig): readonly Viola
   });
 }
 
-function listenerWarnings({ tokens, estListenAddr }: Config): readonly Violation[] {
+function listenerWarnings({ tokens, estListenAddr, gossip }: Config): readonly Violation[] {
   const [name] = [...tokens].find(([, section]) => !isForPeople(section)) ?? [];
   if (name === undefined || estListenAddr !== undefined) return [];
   const message = 'this node accepts no tokens, because EST is off';
-  return violation(
-    [['tokens', name]],
-    message,
-    'set est_listen_addr, and restart; or for people, set client_secret',
-  );
+  const fix = 'set est_listen_addr, and restart; or for people, set client_secret';
+  // In a cluster, workloads may use the other nodes.
+  return [{ paths: [['tokens', name]], message, fix, ...(gossip === undefined && BLOCKS) }];
 }
 
 /** A truncated file can lose a claim, and no value of a claim could confirm its removal. */

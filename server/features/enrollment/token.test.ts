@@ -46,6 +46,21 @@ async function problems(node: FileNode): Promise<readonly string[]> {
   return found.map(({ code }) => code).filter((code) => !unrelated.includes(code));
 }
 
+test('a section that the policy closes loads, but fails the check and is a finding', async () => {
+  const { node } = await setUp();
+  const dns = 'names = ["dns:{repo}.ci.test"]';
+  node.edit((text) => `${text.replace(/^names.*/m, dns)}\n[policy]\ndenied_names = ["ci.test"]\n`);
+  const reason = /\[tokens\.ci\] admits nobody: .*"ci\.test" is excluded/;
+  for (const command of [['reload'], ['status'], ['config', 'check']]) {
+    const { out, err } = await node.run(...command);
+    assert.match(`${out}${err}`.replace(/\s+/g, ' '), reason, command.join(' '));
+  }
+  assert.is((await node.run('config', 'check')).code, 1);
+  assert.is((await node.run('config', 'check', '--start-only')).code, 0);
+  node.edit((text) => text.replace('["ci.test"]', '["x.ci.test"]'));
+  assert.not.match(await akamu(node, 'config', 'check'), 'nobody');
+});
+
 test("a public issuer's tokens are refused until a claim identifies the organization", async () => {
   const { issuer, node, enroll } = await setUp('jwks_file = "jwks.json"');
   writeFileSync('jwks.json', JSON.stringify(issuer.jwks));
@@ -91,6 +106,7 @@ test("RFC 8725 §3: only a signature by one of the issuer's keys counts", async 
     [stranger.sign(claims, { jku: `${issuer.url}/own` }), /signature is invalid/],
     [issuer.keys[0]!.sign(claims, { crit: ['x'], x: 1 }), /not recognized/],
     [issuer.token({ iss: 'https://other.test' }), /claim "iss"/],
+    [issuer.token({ iss: undefined }), /claim "iss" is missing/],
     [issuer.token({ aud: 'other' }), /claim "aud"/],
     [issuer.token({ exp: undefined }), /claim "exp" is missing/],
   ] as const) {

@@ -32,7 +32,8 @@ export async function verifyToken(
   if (!isJsonObject(claims))
     return invalid('the token is not a JWT; send it without quotes or other text');
   if (claims['iss'] !== section.issuer) {
-    const reason = 'the token\'s claim "iss" must be the configured issuer';
+    const state = 'iss' in claims ? 'must be the configured issuer' : 'is missing';
+    const reason = `the token's claim "iss" ${state}`;
     const values = `expected "${section.issuer}", got ${JSON.stringify(claims['iss']) ?? 'none'}`;
     return { ...invalid(reason), explanation: `${reason} (${values})` };
   }

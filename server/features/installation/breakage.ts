@@ -8,8 +8,10 @@ import { DiagnosticLocator } from '../../config/diagnostic-locator.ts';
 import type { ConfigError } from '../../config/error.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { Violation } from '../../config/violation.ts';
+import { buildPolicy } from '../acme/policy.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { peek } from '../ca/stored.ts';
+import { closedSections } from '../enrollment/closed-sections.ts';
 import { peekBreakage } from '../verification/preview.ts';
 import { accessErrors } from './access-check.ts';
 import { checkCas } from './ca-check.ts';
@@ -34,7 +36,8 @@ export async function findBreakage(
   const unused = await peek(config.database, (reader) => unusedSections(config, reader)).catch(
     () => undefined,
   );
-  return [...broken, ...(unused ?? (await unusedSections(config)))];
+  const closed = closedSections(config, buildPolicy(config, authorities, nowMs), nowMs);
+  return [...broken, ...closed, ...(unused ?? (await unusedSections(config)))];
 }
 
 /** For a reload: the same once every setting applies, or why a restart or a token would fail. */

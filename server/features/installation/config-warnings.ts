@@ -5,6 +5,7 @@ import { ACCOUNT } from '../../../core/features/acme/records/kinds.ts';
 import { NODE } from '../../../core/gossip/members/descriptor.ts';
 import { type Check, check } from '../../health/check.ts';
 import type { OperatorView } from '../../node/engine.ts';
+import { closedSections } from '../enrollment/closed-sections.ts';
 import { plainSecretWarnings } from './ca-check.ts';
 import { ServedClients } from './served-clients.ts';
 import { InstalledService } from './systemd/installed-service.ts';
@@ -35,7 +36,8 @@ export const CONFIG_WARNINGS_CHECK: Check = check({
       ? InstalledService.find(file, thisSystem())
       : undefined;
     const ofHost = [...plainSecretWarnings(config), ...unitWarnings(config, service)];
-    const shown = [...live.warnings, ...ofHost.map((each) => ({ ...each, line: 0 }))].filter(
+    const unlocated = [...ofHost, ...closedSections(config, context.policy(), context.nowMs)];
+    const shown = [...live.warnings, ...unlocated.map((each) => ({ ...each, line: 0 }))].filter(
       (each) => each.reportedAs !== 'own finding',
     );
     const blocking = new Set<string | undefined>(['warning']);

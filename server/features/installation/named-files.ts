@@ -15,7 +15,7 @@ import { certificateFileWarnings, fromFiles } from '../../http/tls.ts';
 import { rootFiles } from '../acme/attestation.ts';
 import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
 import { clientAuthErrors } from '../certificates/checks/client-auth.ts';
-import { missingTenantClaims } from '../enrollment/settings.ts';
+import { sectionWarnings } from '../enrollment/settings.ts';
 import { logChecks } from '../issuance-log/files.ts';
 import { findBreakage } from './breakage.ts';
 import { checkCas } from './ca-check.ts';
@@ -52,7 +52,7 @@ export async function checkNamedFiles(
   }
   const authorities = await checkCas(loaded.config, report, nowMs);
   if (report.isStartOnly) return;
-  report.errors.push(...missingTenantClaims(loaded.config));
+  report.errors.push(...sectionWarnings(loaded.config).filter((each) => each.blocksClients));
   if (authorities === undefined) return;
   report.errors.push(...(await clientAuthErrors(loaded.config, nowMs)));
   for (const found of await findBreakage(loaded.config, authorities, nowMs))

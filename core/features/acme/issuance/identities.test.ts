@@ -115,6 +115,18 @@ test('an email pattern gives ACME clients no address', () => {
   refused(response, 'unsupportedIdentifier', /is not supported/);
 });
 
+test("a profile's pattern replaces only the allowed names for everyone, and only for addresses", () => {
+  const elsewhere = { permitted: { dns: ['b.test'] }, excluded: {} };
+  const staff = (rig: Rig) => outcome(rig, 'staff', 'email:j@a.test');
+  assert.is(staff(rigWith(elsewhere)), 'issued');
+  assert.match(staff(rigWith({ excluded: { dns: ['a.test'] } })), /is excluded/);
+  const rules = { ...orderRules({}), accounts: new Map([['manual', elsewhere]]) };
+  assert.match(staff(rigWith(undefined, { rules })), /permitted names are "b.test"/);
+  const nameConstraints = [{ permitted: { email: ['b.test'] }, excluded: {} }];
+  assert.match(staff(rigWith({}, { cas: [{ ...CA, nameConstraints }] })), /name constraints/);
+  assert.match(outcome(rigWith(elsewhere), 'mesh', 'dns:web.a.test'), /name policy/);
+});
+
 test('the gate refuses what is not canonical, or cannot be in one certificate', () => {
   const rig = rigWith();
   assert.match(outcome(rig, 'people', 'cn:Jane\u202eDoe'), /has U\+202E/);

@@ -72,9 +72,13 @@ export function patternError({ policy, profile }: Applicant, name: Identifier) {
 /** Why the name policy or the CA's chain rules out a name; undefined if neither does. */
 export function identityError(applicant: Applicant, name: Identifier): string | undefined {
   const { policy, ca, account } = applicant;
+  // Listing an address's domain for everyone would also open its hostnames to ACME.
+  const isListed = name.type === 'email' && patternError(applicant, name) === undefined;
   return (
     chainConstraintError(ca.nameConstraints, name) ??
-    (name.type === 'cn' ? hostnameError(applicant, name) : ruleViolation(policy, account, name))
+    (name.type === 'cn'
+      ? hostnameError(applicant, name)
+      : ruleViolation(policy, account, name, isListed))
   );
 }
 

@@ -82,13 +82,18 @@ export function warnOfOlderNodes(tx: Transaction): void {
   });
 }
 
-/** Why an account may not order a name; undefined when it may. */
+/**
+ * Why an account may not order a name; undefined when it may. If it `isListed` elsewhere, only the
+ * allowed names of the account or of its EAB key apply, and not those for everyone.
+ */
 export function ruleViolation(
   policy: Policy,
   account: Draft,
   name: Identifier,
+  isListed = false,
 ): string | undefined {
-  const permitted = rulesFor(policy, account).find((rules) => rules.permitted)?.permitted ?? {};
+  const lists = rulesFor(policy, account).filter((rules) => !isListed || rules !== policy.rules);
+  const permitted = lists.find((rules) => rules.permitted)?.permitted ?? {};
   return (
     policyViolation([{ permitted, excluded: {} }], name) ??
     exclusionViolation(policy, account, name)

@@ -7,11 +7,14 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import type { DottedOid } from '../../../../core/lib/x509.ts';
 import { drain, listen } from '../../../../io/http/listen.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { OID } from '../../../../io/pki/x509/oids.ts';
 import { textLog } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { createServer } from '../../../http/server.ts';
@@ -42,19 +45,22 @@ function caNamed(name: string): OpenedCa {
     ...files,
     ...periods,
   } as const;
-  return openCa(ca, { nowMs: NOW_MS, random: (length) => new Uint8Array(randomBytes(length)) });
+  return openCa(ca, {
+    nowMs: NOW_MS - 7 * DAY_MS,
+    random: (length) => new Uint8Array(randomBytes(length)),
+  });
 }
 
-/** A server-only certificate, as a profile may specify. */
-function ofServer(): TlsIdentity {
+/** A certificate for one purpose and one day, as a profile may specify. */
+function certificateFor(purpose: DottedOid, notBeforeMs = NOW_MS): TlsIdentity {
   const names = [{ type: 'dns', value: 'a.test' }] as const;
   const key = generateCaKey('ec:P-256', (length) => new Uint8Array(randomBytes(length)));
   const result = own.issueOwn({
-    ...{ ca: 'default', order: 'o', identifiers: names, notBeforeMs: NOW_MS },
+    ...{ ca: 'default', order: 'o', identifiers: names, notBeforeMs },
     csr: Buffer.from(makeCsr({ key, names })).toString('base64url'),
     terms: {
       ...{ ca: 'default', validityMs: 86_400_000, keyUsages: ['digitalSignature'] },
-      ...{ purposes: ['1.3.6.1.5.5.7.3.1'], subject: {}, hasCommonName: false, isRevocable: true },
+      ...{ purposes: [purpose], subject: {}, hasCommonName: false, isRevocable: true },
     },
   });
   if (!result.ok) throw new Error(result.detail);
@@ -125,7 +131,7 @@ test('if client certificates are optional, none is needed but an untrusted one i
 test('if client certificates are required, a client without one is rejected', () => {
   return withListener('required = true', async (attempt, _, lines) => {
     assert.equal([await attempt(), await attempt(ofOwn)], ['refused', 200]);
-    assert.is(await attempt(ofServer()), 'refused');
+    assert.is(await attempt(certificateFor(OID.serverAuth)), 'refused');
     assert.match(lines.join(''), /reason="?INVALID_PURPOSE/);
     assert.match(
       lines.join(''),
@@ -178,14 +184,15 @@ test('a revoked intermediate admits no client, even if its root is in ca_files',
     assert.is(await attempt(ofOwn), 'refused');
     assert.match(lines.join(''), `revoked CA certificate ${certificate.serial}`);
   };
-  for (const keys of ['', `ca_files = ["${file}"]`])
+  const listed = `required = true\nca_files = ["${file}"]`;
+  for (const keys of ['required = true', listed])
     await withListener(keys, refused, { ...own, revocation });
   const sibling = {
     ...own,
     issuer: others.issuer,
     rootRevoked: [revocation],
   };
-  await withListener(`ca_files = ["${file}"]`, refused, sibling);
+  await withListener(listed, refused, sibling);
 });
 
 test('a client certificate is rejected if it was revoked, or if that cannot be checked', () => {
@@ -200,7 +207,23 @@ test('a client certificate is rejected if it was revoked, or if that cannot be c
   const run = async (attempt: Try): Promise<void> => {
     for (const expected of [200, 'refused', 'refused']) assert.is(await attempt(ofOwn), expected);
   };
-  return withListener('', run, own, revokedBy);
+  return withListener('required = true', run, own, revokedBy);
+});
+
+test('an optional certificate that was revoked or has expired counts as none', async () => {
+  const { certificate } = own.issuer;
+  const revocation = { serial: certificate.serial, atMs: NOW_MS, reason: 2, certificate };
+  const expired = certificateFor(OID.clientAuth, NOW_MS - 3 * DAY_MS);
+  const gets = (identity: TlsIdentity, expected: number | string) => async (attempt: Try) =>
+    assert.is(await attempt(identity), expected);
+  for (const [keys, expected] of [
+    ['required = false', 200],
+    ['required = true', 'refused'],
+  ] as const) {
+    await withListener(keys, gets(ofOwn, expected), own, async () => [own.id]);
+    await withListener(keys, gets(ofOwn, expected), { ...own, revocation });
+    await withListener(keys, gets(expired, expected));
+  }
 });
 
 test.run();

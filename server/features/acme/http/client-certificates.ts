@@ -1,6 +1,6 @@
 // Client certificates on the ACME listener ([tls.client_auth]): the trusted CAs, and which clients
 // are admitted. Invariant: a rejected connection never reaches the HTTP server, and an untrusted
-// certificate is rejected even if client certificates are optional.
+// certificate is rejected even if client certificates are optional. No handler reads the certificate.
 
 import { X509Certificate } from 'node:crypto';
 import type { Server } from 'node:http';
@@ -100,16 +100,19 @@ async function refusalOf(
       ? 'the client sent no certificate, but [tls.client_auth] requires one'
       : undefined;
   }
-  if (!socket.authorized) return String(socket.authorizationError);
-  const chainError = revokedChainError(presentedChain(certificate), own);
-  if (chainError !== undefined) return chainError;
-  if (isOwnLeaf(certificate, own)) {
-    const serial = certificate.serialNumber.toLowerCase();
-    const isRevoked = isRevokedBy(await revokedBy(serial), certificate, own);
-    return isRevoked ? `certificate ${serial} was revoked` : undefined;
-  }
+  // Where it is optional, one that has expired or was revoked counts as none. A browser keeps
+  // offering it, and its owner has to log in for a new one.
+  const error = socket.authorized ? undefined : String(socket.authorizationError);
+  if (error !== undefined) return !required && error === 'CERT_HAS_EXPIRED' ? undefined : error;
+  const isOwn = isOwnLeaf(certificate, own);
   // An imported CA, such as a company's root, may also have signed other CAs.
-  return caFiles.length > 0
-    ? undefined
-    : 'the certificate is from a subordinate CA; list that CA in ca_files';
+  if (!isOwn && caFiles.length === 0) {
+    return 'the certificate is from a subordinate CA; list that CA in ca_files';
+  }
+  if (!required) return undefined;
+  const chainError = revokedChainError(presentedChain(certificate), own);
+  if (chainError !== undefined || !isOwn) return chainError;
+  const serial = certificate.serialNumber.toLowerCase();
+  const isRevoked = isRevokedBy(await revokedBy(serial), certificate, own);
+  return isRevoked ? `certificate ${serial} was revoked` : undefined;
 }

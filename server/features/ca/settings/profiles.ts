@@ -309,7 +309,7 @@ export function validitySecsOf(
   return validitySecs ?? (validityDays ?? caDays) * DAY_SECS;
 }
 
-function caOf({ ca }: Config, profile: ProfileConfig): Config['ca'][number] | undefined {
+export function caOf({ ca }: Config, profile: ProfileConfig): Config['ca'][number] | undefined {
   return ca.find(({ id, isDefault }) => id === profile.ca || (!profile.ca && isDefault));
 }
 

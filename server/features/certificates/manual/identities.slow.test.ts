@@ -24,6 +24,10 @@ type = "builtin"
 description = "People"
 eku = ["client_auth"]
 allowed_identifiers = ['cn:.*', 'email:.*@a\.test', 'upn:.*@a\.test', 'uri:tag:.*']
+[profiles.providers.local.profiles.staff]
+description = "People who usually log in"
+eku = ["client_auth"]
+allowed_identifiers = ['email:.+@a\.test']
 [profiles.providers.local.profiles.database]
 description = "Imported users"
 eku = ["client_auth"]
@@ -417,6 +421,14 @@ test('an option that has no effect gets a warning, also with --json', () =>
     writeFileSync(path('empty.toml'), '');
     const options = ['--config', path('empty.toml'), '--root-file', path('ca/root.pem')];
     assert.equal(await ignored('export', path('all.jsonl'), ...options), ['config', 'root-file']);
+  }));
+
+test('an email pattern alone gives a certificate for an address, which can be renewed', () =>
+  withNode(async ({ issued, path }) => {
+    const expected = ['CN=jane@a.test', 'email:jane@a.test'];
+    const created = await issued('jane.crt', 'create', 'jane@a.test', '--profile', 'staff', ...EC);
+    assert.equal(created.names, expected);
+    assert.equal((await issued('renewed.crt', 'renew', path('jane.crt'))).names, expected);
   }));
 
 test.run();

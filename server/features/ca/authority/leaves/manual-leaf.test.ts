@@ -37,6 +37,13 @@ test("a CSR's email address is left out next to a host, even one that the operat
   assert.equal(chooseNames(csr, [host], false).identifiers, [host.name]);
 });
 
+test("a profile that is only for addresses takes no hostname from a CSR's CN", () => {
+  const { name } = written('ann@a.test');
+  const csr = request({ commonName: 'ann' }, subjectAltName([name], 'not critical'));
+  const chosen = chooseNames(csr, [], false, ['email:.+']);
+  assert.equal(chosen, { identifiers: [name], commonName: 'ann@a.test' });
+});
+
 test('what is left out depends on the profile and the chain', () => {
   const subject = { organization: 'Plant', organizationalUnit: 'Line 7', commonName: 'a.test' };
   const csr = request(subject, keyUsage(['keyAgreement']), extKeyUsage(['clientAuth']));
