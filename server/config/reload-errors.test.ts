@@ -148,7 +148,8 @@ const UNRESTRICTING = {
   oidc: 'issuer client_id client_secret client_auth_method console_url proxy scopes',
   'oidc.roles': 'administrator ca_operations ca_ra auditor',
   // The feature's own `reloadErrors` guards `claims`.
-  'tokens.*': 'issuer audience scopes jwks_url jwks_file proxy names claims',
+  'tokens.*':
+    'issuer audience client_auth_method remind_days scopes jwks_url jwks_file proxy names claims',
   log: 'level',
 };
 

@@ -12,9 +12,11 @@ import { BLOCKS, profileOf, tokenRules } from './settings.ts';
 
 export function closedSections(
   config: Config,
-  policy: Policy,
+  policyOf: () => Policy,
   nowMs: number,
 ): readonly Violation[] {
+  if (config.tokens.size === 0) return [];
+  const policy = policyOf();
   const source = { ...recordSource([], nowMs), policy };
   return [...tokenRules(config)].flatMap(([name, rule]) => {
     // A CA is missing if it has yet to be created.

@@ -344,7 +344,9 @@ function paddingWarnings(name: string, section: TokenConfig): readonly Violation
     if (!values.some(isPadded)) return [];
     const message = `${path.at(-1)} in [tokens.${name}] has white space around its value`;
     const paths = [['tokens', name, ...path]];
-    return [{ paths, message, fix: 'remove it', ...(values.every(isPadded) && BLOCKS) }];
+    return [
+      { paths, message, fix: 'remove the white space', ...(values.every(isPadded) && BLOCKS) },
+    ];
   };
   const texts = Object.entries({ issuer, audience, client_secret: clientSecret });
   return [

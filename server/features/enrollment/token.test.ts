@@ -256,7 +256,7 @@ test('a reload warns of a key file that verifies no token, and still applies', a
     return err.replace(/\s+/g, ' ');
   };
   writeFileSync('jwks.json', '{"keys": [');
-  assert.match(await reload(), 'warning: jwks.json has no public key');
+  assert.match(await reload(), 'warning: jwks.json is not valid JSON');
   rmSync('jwks.json');
   assert.match(await reload(), 'warning: jwks.json: no such file');
   const svid = { ...issuer.keys[0]!.jwk, use: 'jwt-svid' };

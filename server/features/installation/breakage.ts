@@ -36,7 +36,7 @@ export async function findBreakage(
   const unused = await peek(config.database, (reader) => unusedSections(config, reader)).catch(
     () => undefined,
   );
-  const closed = closedSections(config, buildPolicy(config, authorities, nowMs), nowMs);
+  const closed = closedSections(config, () => buildPolicy(config, authorities, nowMs), nowMs);
   return [...broken, ...closed, ...(unused ?? (await unusedSections(config)))];
 }
 

@@ -36,7 +36,7 @@ export const CONFIG_WARNINGS_CHECK: Check = check({
       ? InstalledService.find(file, thisSystem())
       : undefined;
     const ofHost = [...plainSecretWarnings(config), ...unitWarnings(config, service)];
-    const unlocated = [...ofHost, ...closedSections(config, context.policy(), context.nowMs)];
+    const unlocated = [...ofHost, ...closedSections(config, context.policy, context.nowMs)];
     const shown = [...live.warnings, ...unlocated.map((each) => ({ ...each, line: 0 }))].filter(
       (each) => each.reportedAs !== 'own finding',
     );

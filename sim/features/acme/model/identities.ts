@@ -1,6 +1,7 @@
 // The reference model for the names of people and workloads (docs/topics/identities.md).
 // The rules in model.ts apply.
-// Misses: common names that are IP addresses, wildcards or internationalized hostnames.
+// Misses: common names that are IP addresses, wildcards or internationalized hostnames. No simulated
+// policy has allowed names for everyone, or a profile that is only for email addresses.
 
 import type { Profile } from '../../../../core/features/ca/profile.ts';
 import { type Identifier, identifierKey } from '../../../../core/lib/names/identifier.ts';
