@@ -16,7 +16,8 @@ test('one file emits the issue effect, and it asks the gate', () => {
   assert.equal(filesWith(/(?<!readonly )kind: 'issue'/), ['core/features/acme/issuance/issue.ts']);
   assert.equal(filesWith(/(?<![.\w]|function )gate\(/), [
     'core/features/acme/issuance/issue.ts',
-    // It only predicts, and signs nothing.
+    // These two only predict, and sign nothing.
+    'core/features/enrollment/closed-rule.ts',
     'core/features/enrollment/next-renewal.ts',
     'server/features/own-tls/own-certificate.ts',
   ]);

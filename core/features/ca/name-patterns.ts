@@ -13,7 +13,7 @@ interface Pattern {
 const COMPILED = new WeakMap<readonly string[], readonly Pattern[]>();
 
 /** An escape, a class, a repetition count, the start of a group, or one character. */
-const TOKEN = /\\.|\[(?:\\.|[^\]\\])*\]|\{[\d,]+\}|\(\?:|./gsu;
+const TOKEN = /\\.|\[(?:\\.|[^\]\\])*\]?|\{[\d,]+\}|\(\?:|./gsu;
 /** Lookarounds, backreferences and escapes of several characters. */
 const BEYOND_TOKENS = /\(\?[^:]|\\[^\WdDsSwW]/;
 
@@ -35,7 +35,7 @@ export function mayMatchPattern(
   // A token that can match within a gap may stay in front of it, or end it.
   const widen = (token: string): string => {
     if (/^[(){|*+?^$]/.test(token)) return token;
-    const expression = new RegExp(token, 'u');
+    const { expression } = compile(`${type}:${token}`);
     return characters.some((each) => expression.test(each)) ? `(?:${token}|\\0|(?=\\0))` : token;
   };
   const widened = patterns.map((text) => {

@@ -93,7 +93,7 @@ test('a section that cannot work loads, but fails the check', () => {
     assert.match(verdict(staff.replace(old, written)), expected, written);
   }
   const { config, ...file } = loaded(GOOD);
-  const { estListenAddr: _, ...withoutEst } = config;
+  const withoutEst = { ...config, estListenAddr: undefined };
   assert.match(verdict('', { ...file, config: withoutEst }), /^fails: .*EST is off/);
 });
 
