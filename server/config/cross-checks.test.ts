@@ -121,12 +121,23 @@ for (const [text, problem] of BROKEN) {
 
 test('two CAs: ids differ and one is the default', () => {
   const second = '[[ca]]\nid = "b"\nkey_file = "b.key"\ncert_file = "b.pem"\n';
-  assert.match(problems(`[[ca]]\n${second}`)[0] ?? '', /no CA is marked as the default/);
+  assert.match(problems(`[[ca]]\nid = "a"\n${second}`)[0] ?? '', /no CA is marked as the default/);
   const both = `[[ca]]\nis_default = true\n${second}is_default = true\n`;
   assert.match(problems(both)[0] ?? '', /^7:14 more than one CA is marked as the default/);
   const same = `[[ca]]\nis_default = true\n${second.replace('"b"', '"default"')}`;
   assert.match(problems(same)[0] ?? '', /^4:6 two CAs have the ID "default"/);
   assert.equal(problems(`[[ca]]\nis_default = true\n${second}`), []);
+});
+
+test('the CA "default" stays the default beside another, unless that is marked', () => {
+  const second = '[[ca]]\nid = "b"\nkey_file = "b.key"\ncert_file = "b.pem"\n';
+  const defaults = (text: string) => {
+    const result = readConfig(text, 'akamu.toml');
+    return result.ok && result.config.ca.flatMap((ca) => (ca.isDefault ? ca.id : []));
+  };
+  assert.equal(defaults(`[[ca]]\n${second}`), ['default']);
+  assert.equal(defaults(`${second}[[ca]]\n`), ['default']);
+  assert.equal(defaults(`[[ca]]\n${second}is_default = true\n`), ['b']);
 });
 
 test('several CAs may share one root, and nothing else', () => {

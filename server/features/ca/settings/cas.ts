@@ -55,9 +55,9 @@ const CA = {
   is_default: {
     type: 'flag',
     scope: 'cluster',
-    derived: 'true if there is only one CA',
+    derived: 'true for the only CA, or for the ID "default" if no other CA sets it',
     example: true,
-    doc: 'Serve this CA at /acme/directory. If you have several CAs, set this on exactly one.',
+    doc: 'Serve this CA at /acme/directory. Exactly one CA is the default.',
     breaks: 'It issues for clients that do not select a CA.',
   },
   require_profile: {
@@ -387,12 +387,14 @@ export function secretDirectory(config: Pick<Config, 'server' | 'ca'>): string {
 }
 
 function complete(config: Config): Config {
-  // All CAs share the cluster secret, so the least protected key would expose the others.
-  const { keyPasswordFile } = config.ca.find(({ isDefault }) => isDefault) ?? {};
+  const chosen =
+    config.ca.find(({ isDefault }) => isDefault) ??
+    config.ca.find(({ id }) => id === CA.id.default || config.ca.length === 1);
   const ca = config.ca.map((each) => ({
     ...each,
-    keyPasswordFile: each.keyPasswordFile ?? keyPasswordFile,
-    isDefault: each.isDefault ?? config.ca.length === 1,
+    // All CAs share the cluster secret, so the least protected key would expose the others.
+    keyPasswordFile: each.keyPasswordFile ?? chosen?.keyPasswordFile,
+    isDefault: each.isDefault ?? each === chosen,
     rootKeyFile: each.rootKeyFile ?? join(keyFolder(each), 'root-key.pem'),
     rootCertFile: each.rootCertFile ?? join(dirname(each.certFile), 'root.pem'),
     caaIdentities: each.caaIdentities ?? config.server.caaIdentities,

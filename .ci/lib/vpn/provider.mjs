@@ -1,5 +1,5 @@
 // The package oidc-provider as https://login.example.com, for the clients of docs/topics/people.md.
-// It logs everyone in as the person whom the file `person` names, without asking.
+// It logs everyone in as the `person` of login.json, whose address begins with its `mailbox`, without asking.
 //
 //   node provider.mjs KEY_FILE CERTIFICATE_FILE
 
@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import Provider from 'oidc-provider';
 
+const login = () => JSON.parse(readFileSync('login.json', 'utf8'));
 const provider = new Provider('https://login.example.com', {
   clients: [
     {
@@ -28,7 +29,7 @@ const provider = new Provider('https://login.example.com', {
   findAccount: (_, accountId) => ({
     accountId,
     claims: () => ({
-      email: `${Buffer.from(accountId, 'hex')}@example.com`,
+      email: `${login().mailbox}@example.com`,
       email_verified: true,
       groups: ['vpn'],
     }),
@@ -42,7 +43,7 @@ createServer({ key, cert }, async (request, response) => {
   if (!request.url.startsWith('/interaction/')) return handle(request, response);
   const { params } = await provider.interactionDetails(request, response);
   // Opaque, so that a search for the address cannot match the subject.
-  const accountId = readFileSync('person', 'hex');
+  const accountId = Buffer.from(login().person).toString('hex');
   const grant = new provider.Grant({ accountId, clientId: params.client_id });
   grant.addOIDCScope(params.scope);
   const result = { login: { accountId }, consent: { grantId: await grant.save() } };
