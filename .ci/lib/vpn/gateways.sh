@@ -9,8 +9,7 @@ server_files=({,people-}root.pem vpn.example.com.{crt,key})
 nginx_port=8443
 
 start_gateways() {
-  install_server_files
-  here sed -i -E -e '/^\s*(private_key_file|certificate_file|ca_file|ca_path) =/d' \
+  here sed -i -E -e '/^\s*(private_key_file|certificate_file|ca_file|ca_path|ca_path_reload_interval|check_(all_)?crl) =/d' \
     -e "/tls-config tls-common \{/r $scratch/blocks/vpn/freeradius.1.freeradius" "$radius_folder/mods-available/eap"
   here rm -f /etc/nginx/sites-enabled/default
   here tee /etc/nginx/conf.d/staff.conf >/dev/null <<<"server { listen $nginx_port ssl; return 200 welcome;

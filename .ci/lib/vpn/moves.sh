@@ -56,6 +56,11 @@ trust_both_cas() {
   local fetch user
   fetch=$(take_blocks vpn/move-an-existing-vpn.1 | sed 's/^ *//')
   sed -i "s|^curl .*|$fetch \&\&|" "$scratch"/blocks/vpn/{openvpn,freeradius,nginx}.1.sh
+  # FreeRADIUS cannot have this setting while it trusts an intermediate.
+  sed -i /check_all_crl/d "$scratch/blocks/vpn/freeradius.1.freeradius"
+  install_server_files
+  # Nor can nginx check CRLs then, so it has trusted the root.
+  here sh -c 'cat root.pem /var/lib/akamu/data/people/root.pem >/etc/nginx/people-root.pem'
   start_gateways
   for user in alice bob; do add_user "$user" "$host" "$user".{crt,key}; done
   admits alice bob
@@ -76,6 +81,7 @@ finish_move() {
   stop_gateways
   extract_blocks docs/topics/vpn.md
   here cp /var/lib/akamu/data/people/root.pem people-root.pem
+  install_server_files
   start_gateways
   admits alice-new
   rejects "$foreign" alice
