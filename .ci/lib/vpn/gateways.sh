@@ -7,6 +7,9 @@ radius_folder=/etc/freeradius/3.0
 no_tunnel=(--dev null --dev-type tun --ifconfig-noexec --route-noexec)
 server_files=({,people-}root.pem vpn.example.com.{crt,key})
 nginx_port=8443
+revoked='certificate revoked'
+# It depends on the chain that the client sends. nginx logs only the last error, which is the missing CRL.
+foreign='unable to get local issuer certificate|self-signed certificate in certificate chain|unable to get certificate CRL'
 
 start_gateways() {
   here sed -i -E -e '/^\s*(private_key_file|certificate_file|ca_file|ca_path|ca_path_reload_interval|check_(all_)?crl) =/d' \
@@ -87,15 +90,17 @@ admits() {
 
 radius_admits() { contains "$(connect_to_radius "$1")" 'Sent Access-Accept'; }
 
-# rejects REASON USER…
+# rejects REASON_PATTERN USER…
 rejects() {
   local user
   for user in "${@:2}"; do
-    check "OpenVPN rejects $user" contains "$(connect_to_openvpn "$user")" "error=$1"
-    check "FreeRADIUS rejects $user" contains "$(connect_to_radius "$user")" ": $1, Sent Access-Reject"
-    check "nginx rejects $user" contains "$(connect_to_nginx "$user")" ":$1)"
+    check "OpenVPN rejects $user" matches "$(connect_to_openvpn "$user")" "error=($1)"
+    check "FreeRADIUS rejects $user" matches "$(connect_to_radius "$user")" ": ($1), Sent Access-Reject"
+    check "nginx rejects $user" matches "$(connect_to_nginx "$user")" "verify error: .[0-9]+:($1)"
   done
 }
+
+matches() { [[ $1 =~ $2 ]] || { echo "expected /$2/ in: $1"; return 1; }; }
 
 # connect_to_openvpn USER: prints the server's verdict.
 connect_to_openvpn() {
