@@ -163,7 +163,11 @@ export const RULES: readonly Rule[] = [
   },
   {
     paths: [
+      'docs/topics/est.md',
+      'docs/topics/people.md',
       'docs/topics/vpn.md',
+      'server/features/backup/',
+      'server/features/enrollment/',
       'core/features/acme/issuance/',
       'server/features/acme/settings/',
       'server/features/ca/authority/leaves/',

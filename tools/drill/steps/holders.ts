@@ -3,7 +3,6 @@
 import { AcmeHost } from '../holders/acme-host.ts';
 import type { Holder } from '../holders/holder.ts';
 import { PLAIN_HOST } from '../holders/variants.ts';
-import { expect } from '../violation.ts';
 import { canIssue } from './edits.ts';
 import { revokeLeaf } from './revocation.ts';
 import type { Context, Step } from './step.ts';
@@ -23,8 +22,7 @@ export const HOLDER_STEPS: readonly Step[] = [
     model.revoke(`access of ${id}`);
   }),
   shutOut("revoke a device's key", 'EST device', revokeKey),
-  shutOut('shut a person out', 'person', offboard),
-  // As after a lost laptop. The person can still log in.
+  shutOut('shut a person out', 'person', revokeByAddress),
   shutOut("revoke a person's key", 'person', revokeKey),
 ];
 
@@ -52,14 +50,9 @@ function revokeKey(context: Context, { current }: Holder): Promise<void> {
   return revokeLeaf(context, current!.certificate);
 }
 
-/** The provider still admits the person, so only the CA can refuse the next login. */
-async function offboard({ model, node }: Context, { id, name, issued }: Holder): Promise<void> {
-  const { stdout } = await node.run(`account list --contact ${name} --json`);
-  const { items } = JSON.parse(stdout);
-  expect(items.length === 1, "an address finds the person's one account", stdout);
-  await node.run(`account deactivate -- ${items[0].id}`);
-  await node.run(`cert revoke --account=${items[0].id} --yes`);
-  model.revoke(`access of ${id}`);
+/** The provider still admits the person, who can therefore log in again. */
+async function revokeByAddress({ model, node }: Context, { name, issued }: Holder): Promise<void> {
+  await node.run(`cert revoke --exact-name ${name} --yes`);
   for (const {
     certificate: { serial },
   } of issued)

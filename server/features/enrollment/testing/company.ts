@@ -94,13 +94,10 @@ async function startGateways({ directory, tls }: Testbed, node: AkamuProcess, at
   };
   await refreshCrl();
 
-  // As in docs/topics/vpn.md, OpenVPN trusts only the intermediate.
-  const anchor = ['-addtrust', 'clientAuth', '-in', node.issuerFile, '-out', path('ca.pem')];
-  await succeed('openssl', ['x509', ...anchor]);
   const vpnPort = await freeStablePort();
   const options = `${NO_TUNNEL} --server 10.8.0.0 255.255.255.0 --dh none
     --proto tcp-server --local 127.0.0.1 --port ${vpnPort} --cert tls-cert.pem --key tls-key.pem
-    --ca ca.pem --crl-verify crl.pem --remote-cert-tls client`;
+    --ca ${node.rootFile} --crl-verify crl.pem --remote-cert-tls client`;
   const vpn = launch(directory, 'openvpn', options, atEnd);
   await vpn.until('listen', () => vpn.log().includes('Initialization Sequence Completed'));
 
