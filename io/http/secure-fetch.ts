@@ -2,6 +2,7 @@
 // outgoing TLS. Invariant: nothing leaves the host unencrypted, and responses are bounded.
 
 import type { IncomingMessage } from 'node:http';
+import { unzipSync } from 'node:zlib';
 import { connectionError } from '../connection-error.ts';
 import { isLoopbackHost } from '../own-addresses.ts';
 import { type OutgoingRequest, sendRequest } from './outgoing.ts';
@@ -38,5 +39,9 @@ async function readResponse(message: IncomingMessage): Promise<Response> {
     name,
     String(value),
   ]);
-  return new Response(Buffer.concat(chunks), { status: message.statusCode!, headers });
+  const sent = Buffer.concat(chunks);
+  // A request without Accept-Encoding allows compression (RFC 9110 §12.5.3).
+  const isZipped = bytes > 0 && /gzip|deflate/i.test(message.headers['content-encoding'] ?? '');
+  const body = isZipped ? unzipSync(sent, { maxOutputLength: MAX_RESPONSE_BYTES }) : sent;
+  return new Response(body, { status: message.statusCode!, headers });
 }

@@ -87,6 +87,8 @@ export interface Check<Code extends string = string, Context = CheckContext> {
   readonly finds: { readonly [code in Code]: FindingType };
   /** It searches the database or calls another server, so it runs less often when it is slow. */
   readonly isCostly?: true;
+  /** It is slow only while it waits for another server, so it soon runs again. */
+  readonly isRemote?: true;
   run(
     context: Context,
     previous: readonly Finding[],

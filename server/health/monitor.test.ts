@@ -73,6 +73,17 @@ test('a costly check pauses after a slow run', async () => {
   assert.equal(await codesAfter(() => []), []);
 });
 
+test('a check that has waited for another server soon runs again', async () => {
+  const { state, codesAfter } = fixture({}, { isCostly: true, isRemote: true });
+  await codesAfter(() => {
+    state.monoMs += 4_000;
+    return FOUND;
+  });
+  assert.equal(await codesAfter(() => []), ['x']);
+  state.monoMs += 20_000;
+  assert.equal(await codesAfter(() => []), []);
+});
+
 test('the result of a paused check keeps its date', async () => {
   const { state, monitor, codesAfter } = fixture({}, { isCostly: true });
   state.monoMs = 1_000;

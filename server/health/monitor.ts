@@ -78,7 +78,7 @@ const WAIT_MS = 5_000;
 const HUNG_MS = 5 * 60_000;
 const ADVICE_EVERY_MS = 10 * 60_000;
 /** A costly check that takes longer than `minMs` pauses for a multiple of its duration. */
-const COSTLY = { minMs: 1_000, factor: 30, maxPauseMs: 5 * 60_000 };
+const COSTLY = { minMs: 1_000, factor: 30, maxPauseMs: 5 * 60_000, maxRemotePauseMs: 20_000 };
 /** Longer than a restart, and shorter than the interval between background runs. */
 const TRANSIENT_MS = 25_000;
 const LOG_LEVELS = { error: 'error', warning: 'warn', advice: 'info' } as const;
@@ -201,8 +201,9 @@ export class HealthMonitor {
       state.checkedMs = outcome === 'unknown' ? undefined : context.nowMs;
       state.error = undefined;
       const tookMs = monoMs() - state.startedMs;
+      const maxPauseMs = state.check.isRemote ? COSTLY.maxRemotePauseMs : COSTLY.maxPauseMs;
       if (state.check.isCostly && tookMs > COSTLY.minMs)
-        state.pauseMs = Math.min(COSTLY.maxPauseMs, COSTLY.factor * tookMs);
+        state.pauseMs = Math.min(maxPauseMs, COSTLY.factor * tookMs);
     } catch (error) {
       state.checkedMs = undefined;
       state.error = errorMessage(error);

@@ -1,6 +1,7 @@
-// A login in progress. It lives in a cookie, so any node can finish it, and no node stores it.
-// Invariant: the state, the nonce and the PKCE verifier are MACs of the whole cookie, so a response
-// fits only the browser that started the login, and only with the cookie unchanged.
+// A browser's logins in progress, one for each tab. They live in a cookie, so any node can finish
+// them, and no node stores them.
+// Invariant: the state, the nonce and the PKCE verifier are MACs of an attempt's whole text, so a
+// response fits only the browser that started the login, and only with that text unchanged.
 
 import { createHmac, randomBytes } from 'node:crypto';
 import { readCookie } from '../api/cookie.ts';
@@ -11,7 +12,7 @@ export interface Attempt {
   readonly verifier: string;
   /** The page to return to. */
   readonly back: string;
-  /** The cookie's value. */
+  /** Its part of the cookie's value. */
   readonly text: string;
 }
 
@@ -24,6 +25,8 @@ export interface AttemptCookie {
 export const LIFETIME_MINUTES = 15;
 const LIFETIME_SECS = LIFETIME_MINUTES * 60;
 /** Browsers drop a cookie of more than 4 KiB. */
+const MAX_COOKIE_LENGTH = 3_800;
+const MAX_ATTEMPTS = 10;
 const MAX_BACK_LENGTH = 2_000;
 
 export function newAttempt(sessionKey: Uint8Array, back: string, nowMs: number): Attempt {
@@ -31,23 +34,27 @@ export function newAttempt(sessionKey: Uint8Array, back: string, nowMs: number):
   return derive(sessionKey, [nowMs, path, randomBytes(32).toString('base64url')].join('.'));
 }
 
-/** The value of a Set-Cookie header. Without an attempt, it deletes the cookie. */
-export function setCookie({ name, path, isSecure }: AttemptCookie, attempt?: Attempt): string {
-  const value = attempt ? `${attempt.text}; Max-Age=${LIFETIME_SECS}` : '; Max-Age=0';
+/** The value of a Set-Cookie header, with the first attempts that fit. With none, it deletes it. */
+export function setCookie(cookie: AttemptCookie, attempts: readonly Attempt[]): string {
+  const { name, path, isSecure } = cookie;
+  const texts = attempts.slice(0, MAX_ATTEMPTS).map(({ text }) => text);
+  while (texts.join('~').length > MAX_COOKIE_LENGTH) texts.pop();
+  const value = `${texts.join('~')}; Max-Age=${texts.length > 0 ? LIFETIME_SECS : 0}`;
   // A browser would not send a `Strict` cookie when it returns from the provider.
   return `${name}=${value}; Path=${path}; HttpOnly; SameSite=Lax${isSecure ? '; Secure' : ''}`;
 }
 
-/** Undefined if the Cookie header has no attempt, or an expired one. */
-export function resumeAttempt(
+/** The attempts in a Cookie header that have not expired, the newest first. */
+export function openAttempts(
   sessionKey: Uint8Array,
   { name }: AttemptCookie,
   header: string,
   nowMs: number,
-): Attempt | undefined {
-  const text = readCookie(header, name) ?? '';
-  const ageMs = nowMs - Number.parseInt(text, 10);
-  return ageMs < LIFETIME_SECS * 1000 ? derive(sessionKey, text) : undefined;
+): readonly Attempt[] {
+  const texts = (readCookie(header, name) ?? '').split('~', MAX_ATTEMPTS);
+  return texts
+    .filter((text) => nowMs - Number.parseInt(text, 10) < LIFETIME_SECS * 1000)
+    .map((text) => derive(sessionKey, text));
 }
 
 function derive(sessionKey: Uint8Array, text: string): Attempt {

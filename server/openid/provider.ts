@@ -1,11 +1,14 @@
 // The authorization code flow with PKCE (OpenID Connect Core §3.1, RFC 7636), through openid-client.
-// Invariant: the library is loaded on first use. Only the result of `discover` caches anything: the
-// provider's keys. Pass what these functions throw to `explain`.
+// Invariant: the library is loaded on first use. The result of `discover` caches the provider's
+// keys. Pass what these functions throw to `explain`.
 
-import type { ClientAuth, Configuration } from 'openid-client';
+import type { Configuration } from 'openid-client';
+import { rawValuesOf } from '../../core/lib/claims.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
 import type { ClientTls } from '../../io/pki/client-tls.ts';
+import { sanitizeLine } from '../../io/printable.ts';
 import type { Attempt } from './attempt.ts';
+import { requestTokens } from './client-auth.ts';
 import { explain, ProviderError, SHARED_SECRET_SIGNATURE } from './errors.ts';
 import { providerFetch } from './transport.ts';
 
@@ -29,12 +32,20 @@ export interface Identity {
   /** Those of the ID token, and then those of UserInfo, unless that request failed. */
   readonly claims: readonly JsonObject[];
   readonly userInfoError?: string;
+  /** That request failed, and not because the provider refuses it. */
+  readonly isUserInfoDown?: boolean;
   /** UserInfo was about another subject. */
   readonly hasForeignUserInfo?: boolean;
 }
 
 /** For each request. */
 const TIMEOUT_SECS = 10;
+const MAX_NAME_LENGTH = 100;
+const CLOCK_TOLERANCE_SECS = 60;
+/** Its documentation does not have `prompt=login`. */
+const GOOGLE = 'https://accounts.google.com';
+/** The query of a first page that lets the person choose an account. */
+export const OTHER_ACCOUNT = 'account=other';
 
 /** Fetches the provider's metadata. */
 export async function discover(
@@ -45,9 +56,11 @@ export async function discover(
   const client = await import('openid-client');
   const { issuer, clientId, proxy, section } = registration;
   const url = new URL(`${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`);
-  const auth = await clientAuth(registration);
-  const provider = await client.discovery(url, clientId, undefined, auth, {
-    [client.customFetch]: providerFetch(tls, proxy, section),
+  const fetch = providerFetch(tls, proxy, section);
+  const tolerance = { [client.clockTolerance]: CLOCK_TOLERANCE_SECS };
+  // `requestTokens` adds the credentials.
+  const provider = await client.discovery(url, clientId, tolerance, () => {}, {
+    [client.customFetch]: fetch,
     timeout: timeoutSecs,
     execute: [
       // Verifies the ID token's signature.
@@ -55,8 +68,8 @@ export async function discover(
       ...(url.protocol === 'http:' ? [client.allowInsecureRequests] : []),
     ],
   });
-  const { issuer: actual, id_token_signing_alg_values_supported: algorithms } =
-    provider.serverMetadata();
+  const metadata = provider.serverMetadata();
+  const { issuer: actual, id_token_signing_alg_values_supported: algorithms } = metadata;
   // The library's own comparison would let Entra ID's "common" issuer stand for every tenant.
   if (actual !== issuer) {
     const fix = actual.includes('{tenantid}')
@@ -71,31 +84,30 @@ export async function discover(
   ) {
     throw new ProviderError(...SHARED_SECRET_SIGNATURE);
   }
+  provider[client.customFetch] = (address, request) => {
+    if (!(request.body instanceof URLSearchParams)) return fetch(address, request);
+    const post = (body: URLSearchParams, more: object) => {
+      const signal = AbortSignal.timeout(timeoutSecs * 1000);
+      return fetch(address, { ...request, body, headers: { ...request.headers, ...more }, signal });
+    };
+    const offered = metadata.token_endpoint_auth_methods_supported;
+    return requestTokens(post, request.body, registration, offered);
+  };
   return provider;
 }
 
-/** The configured method, unless the provider offers only the other one. */
-async function clientAuth({ clientSecret, clientAuthMethod }: Registration): Promise<ClientAuth> {
-  const client = await import('openid-client');
-  const methods = {
-    client_secret_post: client.ClientSecretPost(clientSecret),
-    client_secret_basic: client.ClientSecretBasic(clientSecret),
-  };
-  return (server, ...request) => {
-    const offered = [server.token_endpoint_auth_methods_supported].flat();
-    const preferred = [clientAuthMethod, 'client_secret_basic', 'client_secret_post'] as const;
-    const method = preferred.find((each) => offered.includes(each)) ?? clientAuthMethod;
-    return methods[method](server, ...request);
-  };
-}
-
+/** `query` is that of the request for the first page. */
 export async function authorizationUrl(
   provider: Configuration,
   { state, nonce, verifier }: Attempt,
   redirectUri: URL,
   scopes: readonly string[],
+  query = '',
 ): Promise<string> {
   const client = await import('openid-client');
+  const { issuer, prompt_values_supported: prompts } = provider.serverMetadata();
+  // Many providers refuse `select_account`, but all must support `login` (OpenID Connect Core §15.1).
+  const canSelect = issuer === GOOGLE || [prompts].flat().includes('select_account');
   return client.buildAuthorizationUrl(provider, {
     redirect_uri: redirectUri.href,
     scope: [...new Set(['openid', ...scopes])].join(' '),
@@ -103,6 +115,7 @@ export async function authorizationUrl(
     nonce,
     code_challenge: await client.calculatePKCECodeChallenge(verifier),
     code_challenge_method: 'S256',
+    ...(query === OTHER_ACCOUNT && { prompt: canSelect ? 'select_account' : 'login' }),
   }).href;
 }
 
@@ -130,9 +143,17 @@ export async function redeemCode(
     return { ...login, claims: [...claims, userInfo as JsonObject] };
   } catch (thrown) {
     // AD FS rejects its own access tokens there, and Entra ID's is on a host of its own.
-    const { status, code } = thrown as { readonly status?: number; readonly code?: string };
-    const userInfoError = status ? `HTTP ${status}` : explain(thrown, registration).error;
+    const { code, cause, response = cause } = thrown as Record<string, unknown>;
+    const status = response instanceof Response ? response.status : 0;
+    const userInfoError = status > 200 ? `HTTP ${status}` : explain(thrown, registration).error;
     const hasForeignUserInfo = code === 'OAUTH_JSON_ATTRIBUTE_COMPARISON_FAILED';
-    return { ...login, userInfoError, hasForeignUserInfo };
+    const isUserInfoDown = !hasForeignUserInfo && ![400, 401, 403].includes(status);
+    return { ...login, userInfoError, isUserInfoDown, hasForeignUserInfo };
   }
+}
+
+/** What the person knows their account as. It may be unverified, so show it only to them. */
+export function accountName({ claims, subject }: Identity): string {
+  const names = ['email', 'upn', 'preferred_username'].flatMap((each) => rawValuesOf(claims, each));
+  return sanitizeLine(names.find((name) => typeof name === 'string') || subject, MAX_NAME_LENGTH);
 }

@@ -8,6 +8,6 @@ export const CLIENT_SETTINGS = {
     scope: 'cluster',
     values: ['client_secret_post', 'client_secret_basic'] as const,
     default: 'client_secret_post',
-    doc: 'How to send the client secret, unless the provider offers only the other method.',
+    doc: 'How to send the client secret. If the provider offers only the other method, that is tried first.',
   },
 } satisfies SettingTable;

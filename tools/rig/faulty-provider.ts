@@ -62,8 +62,10 @@ export class FaultyProvider {
         return { sub: 'jane', ...faults.userInfo };
       case '/token': {
         if (faults.authMethod && !request.headers.authorization) return { error: 'invalid_client' };
-        const idToken = this.#idToken(new URLSearchParams(await text(request)).get('code')!);
-        return faults.tokenError ?? { token_type: 'Bearer', access_token: 'a', id_token: idToken };
+        if (faults.tokenError) return faults.tokenError;
+        const code = new URLSearchParams(await text(request)).get('code')!;
+        if (!code.startsWith('{')) return { error: 'invalid_grant' };
+        return { token_type: 'Bearer', access_token: 'a', id_token: this.#idToken(code) };
       }
       default:
         return {

@@ -22,7 +22,7 @@ const MAX_LISTED_CLAIMS = 25;
 /** Keycloak's `resource_access.CLIENT.roles` has three levels. */
 const MAX_DEPTH = 5;
 
-/** The highest role that the claims give, or why they give none. */
+/** The highest role that the claims give, or an explanation for operators. */
 export function matchRole(claims: Claims, { claim, roles }: RoleMapping): Match | Refusal {
   const sent = valuesOf(claims, claim);
   const matches = ROLES.map((role) => {
@@ -31,7 +31,8 @@ export function matchRole(claims: Claims, { claim, roles }: RoleMapping): Match 
   const highest = matches.findLast(({ values }) => values.length > 0);
   if (highest !== undefined) return highest;
   const [cause, fix] = explainDenial(claims, claim, sent);
-  return refusal('permission_denied', `${describeClaims(claims)}, but ${cause}`, fix);
+  const error = `${describeClaims(claims)}, but ${cause}`;
+  return refusal('permission_denied', error, fix, { hasNoRole: true });
 }
 
 /** Whether the ID token alone gives at least this role. */
@@ -48,7 +49,7 @@ function explainDenial(
   if (values.length > 0) {
     return [
       `no value of the "${claim}" claim gives a role: ${values.join(', ')}`,
-      'ask an administrator for access, or to check role_claim and [oidc.roles]',
+      'if they should have access, check role_claim and [oidc.roles]',
     ];
   }
   const isSent = (name: string): boolean => {
@@ -57,13 +58,13 @@ function explainDenial(
   if (claim === 'email' && isSent('email') && !isSent('email_verified')) {
     return [
       'an email address gives no role without the claim "email_verified"',
-      'ask an administrator to set role_claim in [oidc] to another claim, such as "groups" or "roles"',
+      'set role_claim in [oidc] to another claim, such as "groups" or "roles"',
     ];
   }
   if (claim === 'email' && isSent('email')) {
     return [
-      'it has not verified your email address',
-      'verify the address at the provider, or ask an administrator to use another role_claim in [oidc]',
+      'it has not verified the email address',
+      'verify the address at the provider, or use another role_claim in [oidc]',
     ];
   }
   // A distributed claim (OpenID Connect Core §5.6.2), which Entra ID sends above 200 groups.
@@ -76,12 +77,12 @@ function explainDenial(
   if (isSent(claim)) {
     return [
       `the "${claim}" claim is not a string or a list of strings`,
-      'ask an administrator to set role_claim in [oidc] to the full name of a list, such as "realm_access.roles"',
+      'set role_claim in [oidc] to the full name of a list, such as "realm_access.roles"',
     ];
   }
   return [
     `the "${claim}" claim is missing or empty`,
-    'ask an administrator for access, or to check scopes and role_claim in [oidc]; ' +
+    'if they should have access, check scopes and role_claim in [oidc]; ' +
       'the provider must put the claim in the ID token or in UserInfo, not only in the access token',
   ];
 }

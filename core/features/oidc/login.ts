@@ -79,10 +79,7 @@ export function logIn(tx: Transaction, login: Login) {
     if (operator !== undefined) keepOut(tx, operator, login, person);
     return refusal('permission_denied', disabled, 'ask an administrator for a token');
   }
-  if (operator !== undefined && isRoleInDoubt(tx, operator, login)) {
-    const error = `UserInfo failed (${login.userInfoError}), so your role cannot be confirmed`;
-    return refusal('unavailable', error, 'log in again later; open sessions keep working');
-  }
+  if (operator !== undefined && isRoleInDoubt(tx, operator, login)) return roleInDoubt(login);
   const match = matchRole(login.claims, login.mapping);
   if ('ok' in match) {
     if (operator !== undefined) deny(tx, operator, login, person);
@@ -97,6 +94,11 @@ export function logIn(tx: Transaction, login: Login) {
   recordLogin(tx, id, login, person, match);
   unlockOperator(tx, tx.get('operator', id)!, BY);
   return admit(tx, tx.get('operator', id)!);
+}
+
+export function roleInDoubt({ userInfoError }: Pick<Login, 'userInfoError'>): Refusal {
+  const error = `UserInfo failed (${userInfoError}), so your role cannot be confirmed`;
+  return refusal('unavailable', error, 'log in again later; open sessions keep working');
 }
 
 /** Describes a disabled operator who is, or may be, this person. */

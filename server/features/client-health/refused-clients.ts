@@ -19,6 +19,7 @@ export interface RefusedRequest extends Sender, Pick<Stop, 'step' | 'cause' | 'a
   readonly account: string | undefined;
   readonly names: readonly string[];
   readonly isAuthenticated: boolean;
+  readonly subject?: string | undefined;
   /** The time of the first attempt. `atMs` is that of the latest. */
   readonly firstMs: number;
 }
@@ -71,14 +72,14 @@ export class RefusedClients {
     this.#report = report;
   }
 
-  note({ route, client, error, stop }: Exchange): void {
+  note({ route, client, error, stop, subject }: Exchange): void {
     if (error === undefined && ROUTES.has(route))
       this.forget((refused) => isRetryOf(refused, route, client()));
     if (error === undefined || stop === undefined || !isRefusal(route, stop, error.problem)) return;
     const { account, names, sender } = client();
     const isAuthenticated =
       client().isAuthenticated ?? (account !== undefined && POLICY_PROBLEMS.has(error.problem));
-    const reason = { ...stop, problem: error.problem, detail: shorten(error.detail) };
+    const reason = { ...stop, subject, problem: error.problem, detail: shorten(error.detail) };
     this.#add({ ...reason, ...sender, route, account, names, isAuthenticated, firstMs: stop.atMs });
   }
 
@@ -132,12 +133,15 @@ function isRefusal(route: string, stop: Stop, problem: string): boolean {
 }
 
 function isRetryOf(refused: RefusedRequest, route: string, accepted: Client): boolean {
+  // Any login that succeeds shows that the refusals were not a lockout.
+  if (refused.step === 'login') return route === refused.route;
   if (refused.names.length > 0) return refused.names.every((name) => accepted.names.includes(name));
   if (refused.isAuthenticated)
     return refused.account === accepted.account && refused.route === route;
   return FIRST_ROUTES.has(route) && refused.from === accepted.sender?.from;
 }
 
-function keyOf({ problem, account, from, names, isAuthenticated }: RefusedRequest): string {
-  return JSON.stringify([problem, account, from, names, isAuthenticated]);
+function keyOf(request: RefusedRequest): string {
+  const { problem, account, from, names, isAuthenticated, subject } = request;
+  return JSON.stringify([problem, account, from, names, isAuthenticated, subject]);
 }

@@ -1,12 +1,15 @@
-// The checks that devices can renew, and that this node has the keys of each token issuer. The second
-// also keeps those keys fresh.
+// The checks that devices can renew, and that this node can use each token issuer. The second also
+// keeps the issuers' keys fresh.
 
 import type { Policy } from '../../../core/features/acme/policy.ts';
 import { ACCOUNT, CERTIFICATE, EAB } from '../../../core/features/acme/records/kinds.ts';
 import { type Check, check } from '../../health/check.ts';
 import { listDetails } from '../../health/details.ts';
+import { clientRejection } from '../../openid/client-auth.ts';
+import { explain } from '../../openid/errors.ts';
 import { certificateLine } from '../certificates/checks/certificates.ts';
-import { isForPeople } from './settings.ts';
+import { providerOf } from './login/provider.ts';
+import { isForPeople, type LoginConfig } from './settings.ts';
 import { findStranded, type Stranded } from './stranded.ts';
 import { groupStranded } from './stranded-text.ts';
 
@@ -35,18 +38,20 @@ const issuers = check({
       scope: 'node',
       canBeTransient: true,
       doc:
-        'The node cannot load the keys of a [token issuer](tokens.md#the-issuers-keys), so ' +
-        'people cannot log in, and workloads get 503, at once or when its copy is too old. ACME ' +
-        'still works.',
+        'The node cannot load the keys of a [token issuer](tokens.md#the-issuers-keys), or the ' +
+        'issuer rejects `client_secret`. People cannot log in, and workloads get 503 once the ' +
+        "node's copy of the keys is too old. ACME still works.",
     },
   },
   // An issuer that hangs must delay neither the start nor every status request.
   isCostly: true,
+  isRemote: true,
   run: async ({ config: { tokens, estListenAddr }, issuerKeys, self }) => {
     const found = [...tokens].map(async ([name, section]) => {
       if (estListenAddr === undefined && !isForPeople(section)) return [];
       const keys = await issuerKeys.refresh(section, 'routine');
-      if (!(keys instanceof Error)) return [];
+      if (!(keys instanceof Error))
+        return isForPeople(section) ? rejectedSecret(name, section, self.name) : [];
       return {
         code: 'token-keys-unavailable',
         subject: name,
@@ -60,6 +65,18 @@ const issuers = check({
     return (await Promise.all(found)).flat();
   },
 });
+
+async function rejectedSecret(name: string, section: LoginConfig, node: string) {
+  const rejection = await clientRejection(providerOf(section).registration);
+  if (rejection === undefined) return [];
+  return {
+    code: 'token-keys-unavailable',
+    subject: name,
+    message: `The issuer rejects client_secret in [tokens.${name}], so logins fail on ${node}`,
+    details: [explain(rejection, section).error],
+    fix: 'check that the secret has not expired, and audience and client_auth_method in that section',
+  } as const;
+}
 
 function renewalCheck(): Check {
   let last: Scan | undefined;

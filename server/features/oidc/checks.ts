@@ -1,6 +1,7 @@
-// The check that this node can reach the OIDC provider.
+// The check that this node can reach the OIDC provider, and that the provider accepts its secret.
 
 import { type Check, check } from '../../health/check.ts';
+import { clientRejection } from '../../openid/client-auth.ts';
 import { explain } from '../../openid/errors.ts';
 import { discover } from '../../openid/provider.ts';
 
@@ -18,16 +19,17 @@ const provider = check({
   },
   // A provider that hangs must delay neither the start nor every status request.
   isCostly: true,
+  isRemote: true,
   run: async ({ config: { oidc }, tlsFor, self }) => {
     if (oidc === undefined) return [];
-    try {
-      await discover(oidc, tlsFor('oidc'), TIMEOUT_SECS);
-      return [];
-    } catch (thrown) {
-      const { error, fix } = explain(thrown, oidc);
-      const message = `Single sign-on is unavailable on ${self.name}`;
-      return [{ code: 'oidc-unavailable', message, details: [error], fix }];
-    }
+    const thrown = await discover(oidc, tlsFor('oidc'), TIMEOUT_SECS).then(
+      () => clientRejection(oidc),
+      (error: unknown) => error,
+    );
+    if (thrown === undefined) return [];
+    const { error, fix } = explain(thrown, oidc);
+    const message = `Single sign-on is unavailable on ${self.name}`;
+    return [{ code: 'oidc-unavailable', message, details: [error], fix }];
   },
 });
 

@@ -13,13 +13,17 @@ import { codesOf } from '../../testing/checks.ts';
 import { configOf, type Member } from '../../testing/member.ts';
 import { newToken } from '../operators/token.ts';
 import { OIDC_CHECKS } from './checks.ts';
-import { CALLBACK_PATH } from './login.ts';
+import { CALLBACK_PATH, START_PATH } from './login.ts';
 import { CONSOLE, logIn, sessionOf, withProvider } from './testing/logins.ts';
 import { CLIENT_SECRET, oidcSettings } from './testing/settings.ts';
 
 const ROLE_IN_USER_INFO: Faults = {
   claims: { groups: undefined },
   userInfo: { groups: ['pki-admins'] },
+};
+
+const BOTH_METHODS = {
+  token_endpoint_auth_methods_supported: ['client_secret_basic', 'client_secret_post'],
 };
 
 async function asHost(node: Member, path: string): Promise<string> {
@@ -32,10 +36,8 @@ test('each invalid login is refused with its cause, and without the client secre
   withProvider(async (node, provider) => {
     const noRole = { groups: undefined };
     const cases: readonly (readonly [cause: string, faults: Faults, params?: object])[] = [
-      ['gives a role: &lt;b&gt;?', { claims: { groups: ['<b>\n'] } }],
-      ['[sub, app_roles], but', { claims: { ...noRole, app_roles: ['pki-admins'] } }],
       ['remove the scopes', { scopes: ['openid'] }],
-      ['client_auth_method', { authMethod: 'client_secret_basic' }],
+      ['client_auth_method', { authMethod: 'client_secret_basic', metadata: BOTH_METHODS }],
       ['signing key', { algorithm: 'HS256' }],
       ['signing key', { metadata: { id_token_signing_alg_values_supported: ['HS256'] } }],
       ['put your tenant ID', { metadata: { issuer: 'https://other.test/{tenantid}/v2.0' } }],
@@ -54,11 +56,11 @@ test('each invalid login is refused with its cause, and without the client secre
       ['wrong audience', { claims: { aud: 'other' } }],
       ['wrong nonce', { claims: { nonce: 'other' } }],
       ['wrong nonce', { claims: { nonce: undefined } }],
-      ['wrong state', {}, { state: 'other' }],
+      ['did not start in this browser', {}, { state: 'other' }],
       ['has expired', { claims: { exp: 1 } }],
       ['signature verification failed', { hasWrongSignature: true }],
       ['subject', { claims: { sub: '' } }],
-      ['&quot;sub&quot;', { claims: noRole, userInfo: { sub: 'other', groups: ['pki-admins'] } }],
+      ['has no role here', { claims: noRole, userInfo: { sub: 'other', groups: ['pki-admins'] } }],
       ['access_denied (&lt;b&gt;)', {}, { error: 'access_denied', error_description: '<b>' }],
       [
         'check client_id',
@@ -79,9 +81,63 @@ test('each invalid login is refused with its cause, and without the client secre
     const uninvited = await fetch(`${node.url}${CALLBACK_PATH}?code=a&state=b`);
     assert.match(await uninvited.text(), 'did not start in this browser');
     assert.equal(JSON.parse(await asHost(node, '/admin/operators')), { operators: [] });
-    await node.logged(/login failed.*oidc:jane.*gives a role/);
     assert.not.match(node.lines.join() + (await asHost(node, '/admin/config')), CLIENT_SECRET);
   }));
+
+test('a person without a role sees their account, and only the audit log has their claims', () =>
+  withProvider(async (node, provider) => {
+    provider.faults = { claims: { groups: ['guests'], email: '<b>@example.org' } };
+    const page = await (await logIn(node)).text();
+    assert.match(page, 'logged in as &lt;b&gt;@example.org, who has no role');
+    assert.not.match(page, /claim|guests/);
+    await node.logged(/login failed.*oidc:jane.*gives a role: guests.*role_claim/);
+    const link = new URL(/href="([^"]+)">Try again/.exec(page)![1]!);
+    const again = await fetch(node.url + link.pathname + link.search, { redirect: 'manual' });
+    assert.match(again.headers.get('location')!, 'prompt=login');
+  }));
+
+test('a first login whose role may be in UserInfo is not refused during its outage', () =>
+  withProvider(async (node, provider) => {
+    for (const [status, expected] of [
+      [503, 503],
+      [401, 403],
+    ] as const) {
+      const respond = (response: ServerResponse) => void response.writeHead(status).end();
+      provider.faults = { ...ROLE_IN_USER_INFO, outage: { path: '/userinfo', respond } };
+      assert.is((await logIn(node)).status, expected);
+    }
+  }));
+
+test('logins in two tabs both succeed', () =>
+  withProvider(async (node) => {
+    let cookie = '';
+    const open = async (path: string) => {
+      const response = await fetch(node.url + path, { redirect: 'manual', headers: { cookie } });
+      cookie = response.headers.getSetCookie().at(-1)?.split(';')[0] ?? cookie;
+      return response;
+    };
+    for (const { headers } of [await open(START_PATH), await open(START_PATH)]) {
+      const granted = (await (await fetch(headers.get('location')!)).json()) as Record<
+        string,
+        string
+      >;
+      assert.is((await open(`${CALLBACK_PATH}?${new URLSearchParams(granted)}`)).status, 200);
+    }
+    assert.is(cookie, 'akamu_login=');
+  }));
+
+test('a rejected secret is a finding from the first login until the provider accepts it', () =>
+  withProvider(
+    async (node, provider) => {
+      const config = configOf('.', oidcSettings(provider.issuer, CONSOLE));
+      const findings = () => codesOf(OIDC_CHECKS, { config, tlsFor: () => hostTls });
+      assert.is((await logIn(node)).status, 503);
+      assert.equal(await findings(), ['oidc-unavailable']);
+      provider.faults = {};
+      assert.equal(await findings(), []);
+    },
+    { tokenError: { error: 'unauthorized_client' } },
+  ));
 
 test('an outage of any endpoint during a second login ends no session', () =>
   withProvider(async (node, provider) => {
@@ -98,7 +154,7 @@ test('an outage of any endpoint during a second login ends no session', () =>
     for (const path of ['/.well-known/openid-configuration', '/token', '/keys', '/userinfo']) {
       for (const respond of failures) {
         provider.faults = { ...ROLE_IN_USER_INFO, outage: { path, respond } };
-        assert.not.ok((await logIn(node)).ok, `${path} ${respond}`);
+        assert.is((await logIn(node)).status, 503, `${path} ${respond}`);
         assert.match(await sessionOf(node, first), '"role":"administrator"');
       }
     }

@@ -17,7 +17,8 @@ const KEY = new Uint8Array(32);
 test('after any failed logins, all 64 slots are free again', async () => {
   const loaded = readConfig(oidcSettings('https://127.0.0.1:1', 'https://ca.test'), 'akamu.toml');
   assert.ok(loaded.ok);
-  const cookie = `akamu_login=${newAttempt(KEY, '', Date.now()).text}`;
+  const { text, state } = newAttempt(KEY, '', Date.now());
+  const [cookie, url] = [`akamu_login=${text}`, `/?state=${state}`];
   await assertBudgetIsRestored(
     ['callback', 'no cookie', 'not encrypted', 'exception'],
     (hold) => ({
@@ -30,7 +31,7 @@ test('after any failed logins, all 64 slots are free again', async () => {
           encrypted: shape !== 'not encrypted',
         };
         const request = {
-          message: fakeRequest({ socket, headers: shape === 'callback' ? { cookie } : {} }),
+          message: fakeRequest({ socket, url, headers: shape === 'callback' ? { cookie } : {} }),
           server: {
             config: () => loaded.config,
             secret: () => (shape === 'exception' ? assert.unreachable() : { key: () => KEY }),

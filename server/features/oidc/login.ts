@@ -4,6 +4,7 @@
 
 import { notReady } from '../../../core/admin/errors.ts';
 import { httpStatus } from '../../../core/admin/response.ts';
+import { roleInDoubt } from '../../../core/features/oidc/login.ts';
 import { type Assertion, personOf } from '../../../core/features/oidc/person.ts';
 import type { RoleMapping } from '../../../core/features/operators/last-login.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
@@ -22,16 +23,27 @@ import {
   type AttemptCookie,
   LIFETIME_MINUTES,
   newAttempt,
-  resumeAttempt,
+  openAttempts,
   setCookie,
 } from '../../openid/attempt.ts';
 import { explain, MAX_ERROR_LENGTH } from '../../openid/errors.ts';
-import { authorizationUrl, discover, redeemCode } from '../../openid/provider.ts';
+import {
+  accountName,
+  authorizationUrl,
+  discover,
+  type Identity,
+  OTHER_ACCOUNT,
+  redeemCode,
+} from '../../openid/provider.ts';
 import type { SignOnRequest, SingleSignOn } from '../operators/single-sign-on.ts';
 import type { OidcConfig } from './settings.ts';
 
-/** `person` is set once the provider has said who is logging in. */
-type Failure = Refusal & { readonly person?: string };
+interface Failure extends Refusal {
+  /** Set once the provider has said who is logging in. */
+  readonly person?: string;
+  /** Replaces `error` in the audit log. */
+  readonly explanation?: string;
+}
 type Step = (request: SignOnRequest, oidc: OidcConfig) => Promise<WebResponse | Failure>;
 
 export const START_PATH = `${UI}/oidc/login`;
@@ -66,8 +78,10 @@ async function run(step: Step, request: SignOnRequest, oidc: OidcConfig): Promis
   const { message, authentication } = request;
   const fail = (failure: Failure): WebResponse => {
     const error = sanitizeLine(failure.error, MAX_ERROR_LENGTH);
-    authentication.reportFailure(message, error, failure.person);
-    const page = refusalPage('Login failed', error, adviceOf(failure), startUrl(oidc));
+    const reason = sanitizeLine(failure.explanation ?? error, MAX_ERROR_LENGTH);
+    authentication.reportFailure(message, reason, failure.person);
+    const query = failure.code === 'permission_denied' ? `?${OTHER_ACCOUNT}` : '';
+    const page = refusalPage('Login failed', error, adviceOf(failure), startUrl(oidc) + query);
     return document(httpStatus(failure), page);
   };
   if (!isLocalConnection(message) && !isEncrypted(message)) return fail(HTTPS_REQUIRED);
@@ -77,23 +91,25 @@ async function run(step: Step, request: SignOnRequest, oidc: OidcConfig): Promis
   return 'ok' in outcome ? fail(outcome) : outcome;
 }
 
-async function start({ message, server }: SignOnRequest, oidc: OidcConfig): ReturnType<Step> {
-  const back = backOf(new URLSearchParams(queryString(message)).get('back'));
+async function start(request: SignOnRequest, oidc: OidcConfig): ReturnType<Step> {
+  const { message, server } = request;
+  const query = queryString(message);
+  const back = backOf(new URLSearchParams(query).get('back'));
   const attempt = newAttempt(server.secret().key('sessions'), back, Date.now());
   const callback = new URL(CALLBACK_PATH, oidc.consoleUrl);
   const url = await discover(oidc, server.tlsFor('oidc'))
-    .then((provider) => authorizationUrl(provider, attempt, callback, oidc.scopes))
+    .then((provider) => authorizationUrl(provider, attempt, callback, oidc.scopes, query))
     .catch((error: unknown) => explain(error, oidc));
   if (typeof url !== 'string') return url;
-  return withCookie(goTo(url), setCookie(cookieOf(oidc), attempt));
+  return withCookie(goTo(url), setCookie(cookieOf(oidc), [attempt, ...attemptsOf(request, oidc)]));
 }
 
 async function finish(request: SignOnRequest, oidc: OidcConfig): ReturnType<Step> {
   const { message, server, authentication, log } = request;
-  const key = server.secret().key('sessions');
-  const attempt = resumeAttempt(key, cookieOf(oidc), message.headers.cookie ?? '', Date.now());
-  if (attempt === undefined) return NO_ATTEMPT;
   const callback = new URL(`${CALLBACK_PATH}?${queryString(message)}`, oidc.consoleUrl);
+  const attempts = attemptsOf(request, oidc);
+  const attempt = attempts.find(({ state }) => state === callback.searchParams.get('state'));
+  if (attempt === undefined) return NO_ATTEMPT;
   const identity = await discover(oidc, server.tlsFor('oidc'))
     .then((provider) => redeemCode(provider, attempt, callback, oidc))
     .catch((error: unknown) => explain(error, oidc));
@@ -103,16 +119,29 @@ async function finish(request: SignOnRequest, oidc: OidcConfig): ReturnType<Step
   const result = node === 'stopped' ? undefined : await node.command(command);
   if (node === 'stopped' || result === undefined)
     return notReady(server.unreadyReason() ?? 'recovering');
-  if (!result.ok) return { ...result, person: await nameFor(identity, node) };
+  if (!result.ok) return { ...forPerson(result, identity), person: await nameFor(identity, node) };
   if (identity.userInfoError !== undefined) {
     const fields = { operator: result.value.name, reason: identity.userInfoError };
     log.info('operator', 'UserInfo failed, so the role comes from the ID token alone', fields);
   }
   const session = authentication.startSession(message, result.value);
-  return withCookie(
-    withCookie(continueTo(backOf(attempt.back)), session),
-    setCookie(cookieOf(oidc)),
-  );
+  const others = attempts.filter((each) => each !== attempt);
+  const page = withCookie(continueTo(backOf(attempt.back)), session);
+  return withCookie(page, setCookie(cookieOf(oidc), others));
+}
+
+function attemptsOf({ message, server }: SignOnRequest, oidc: OidcConfig) {
+  const key = server.secret().key('sessions');
+  return openAttempts(key, cookieOf(oidc), message.headers.cookie ?? '', Date.now());
+}
+
+/** Claims and settings mean nothing to a person who has no role, so only the audit log has them. */
+function forPerson(refused: Refusal, identity: Identity): Failure {
+  if (!refused.details['hasNoRole']) return refused;
+  if (identity.isUserInfoDown) return roleInDoubt(identity);
+  const error = `you are logged in as ${accountName(identity)}, who has no role here`;
+  const fix = 'ask an administrator for access, or try again with another account';
+  return { ...refused, error, fix, explanation: `${refused.error}; ${refused.fix}` };
 }
 
 /** How the audit log names a person who was refused, and who may have no operator. */

@@ -16,6 +16,8 @@ import { fixFor } from './fixes.ts';
 const MAX_LISTED = 5;
 /** For each name. The newest certificate need not be the last to expire. */
 const MAX_CERTIFICATES = 20;
+/** A rule should refuse some people. This many in a row suggests that it refuses everyone. */
+const MIN_PEOPLE = 3;
 const MESSAGES = {
   'unknown-accounts': 'Clients with an unknown account cannot renew',
   'requests-denied': 'Clients were denied in the last day, and have not succeeded since',
@@ -45,12 +47,20 @@ export const CLIENT_CHECK = check({
       if (reader && (await wasIssuedSince(reader, request)))
         refused.forget((each) => each === request);
     }
-    const groups = Map.groupBy(refused.recent(nowMs), codeOf);
+    const groups = Map.groupBy(withoutRoutineLogins(refused.recent(nowMs)), codeOf);
     if (groups.size === 0) return [];
     const hasIssued = await attempts.hasIssued(clientHistory(reader, config.server.trustedProxies));
     return [...groups.values()].map((requests) => findingFor(requests, hasIssued, nowMs));
   },
 });
+
+/** Anyone can cancel or invent a login, so a login counts only if the provider has sent a token. */
+function withoutRoutineLogins(requests: readonly RefusedRequest[]): readonly RefusedRequest[] {
+  const people = new Set(requests.flatMap(({ subject }) => subject ?? []));
+  return requests.filter(({ step, isAuthenticated, subject }) => {
+    return subject ? people.size >= MIN_PEOPLE : step !== 'login' || isAuthenticated;
+  });
+}
 
 function findingFor(requests: readonly RefusedRequest[], hasIssued: boolean, nowMs: number) {
   const typical = mostCommon(requests);

@@ -21,6 +21,10 @@ export interface Exchange extends Pick<ObservedResponse, 'route' | 'status'> {
   readonly error?: { readonly problem: string; readonly detail: string; readonly text: string };
   /** Where it leaves the client on its way to a certificate, unless it is routine. */
   readonly stop?: Stop | undefined;
+  /** The `sub` of a person who has logged in. */
+  readonly subject?: string | undefined;
+  /** A visitor can invent this failure, so it says nothing about the node. */
+  readonly isForgeable?: boolean;
 }
 
 /** What a request says about its client. */

@@ -72,7 +72,7 @@ export class ClientOutcomes {
     if (isSigned) this.attempts.noteSignedRequest(stop?.cause);
     // A node that is not ready is expected to refuse clients, and has a finding of its own.
     if (error !== undefined && !this.#isReady()) return;
-    this.requests.noteExchange(exchange);
+    if (!exchange.isForgeable) this.requests.noteExchange(exchange);
     // Only ACME counts in the attempts, so that no protocol can hide an outage of another.
     if (stop === undefined || isEnrollment(stop)) return;
     const { id, account, address } = client();

@@ -9,7 +9,7 @@ import { send } from '../../../http/server.ts';
 import { estExchange } from '../exchange.ts';
 import { errorResponse } from '../response.ts';
 import { BUSY, finish, type Login, type Outcome, start } from './flow.ts';
-import { failurePage } from './pages.ts';
+import { type Failure, failurePage } from './pages.ts';
 
 type Route = keyof typeof STEPS;
 export type LoginHandler = (route: Route, login: Login, reply: ServerResponse) => Promise<void>;
@@ -35,14 +35,16 @@ export function loginHandler(log: Log): LoginHandler {
     const startedMs = performance.now();
     const outcome = await run(route, login);
     const { message, profile, url } = login;
-    const response = 'route' in outcome ? SUCCESS : outcome;
+    const response: Failure = 'route' in outcome ? SUCCESS : outcome;
     const { stop, ...exchange } = estExchange(login, response, login.config(), Date.now());
     if (response.status >= 500 || response === BUSY) {
       const fields = { profile, reason: exchange.error?.detail };
       notices.log(response.status === 500 ? 'error' : 'warn', 'request failed', undefined, fields);
     }
     const seconds = (performance.now() - startedMs) / 1000;
-    login.observe({ ...exchange, route, stop: stop && { ...stop, step: 'login' } }, seconds);
+    const isForgeable = response.kind === 'reported outage';
+    const own = { route, subject: response.subject, isForgeable };
+    login.observe({ ...exchange, ...own, stop: stop && { ...stop, step: 'login' } }, seconds);
     send(message, reply, 'route' in outcome ? outcome : failurePage(outcome, url));
   };
 }

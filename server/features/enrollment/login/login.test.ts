@@ -3,8 +3,10 @@
 import { createHook } from 'node:async_hooks';
 import { createPrivateKey } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
+import type { ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import type { JsonObject } from '../../../../core/lib/json.ts';
 import { type Faults, FaultyProvider } from '../../../../tools/rig/faulty-provider.ts';
 import { fixSuite, singleNode, skipTime } from '../../../testing/fixes.ts';
 import type { FileNode } from '../../cluster/testing/file-node.ts';
@@ -20,6 +22,7 @@ import {
   unpack,
   visit,
 } from '../testing/person.ts';
+import { mergedClaims } from './flow.ts';
 import { CACHE_MS } from './provider.ts';
 import { TURN_LIMITS } from './turns.ts';
 
@@ -54,6 +57,12 @@ async function audited(node: FileNode, ...parts: readonly string[]): Promise<voi
     const log = await akamu(node, 'audit', 'list', '--type', 'denied', '--json');
     return log.split('"event"').some((entry) => parts.every((part) => entry.includes(part)));
   });
+}
+
+async function warnings(node: FileNode): Promise<readonly string[]> {
+  await node.server.health.refresh();
+  const codes = node.server.health.findings.map(({ code }) => code);
+  return codes.filter((code) => /^(requests|token)-/.test(code));
 }
 
 /** Counts the provider's requests for a path, and answers them with an error. */
@@ -136,7 +145,7 @@ test('a callback that does not fit its login is refused, and leaves that login u
     refused(await end(node, { ...own, ...change }), 400, 'This login has ended');
   }
   const state = own.query['state']!;
-  for (const query of [{ state }, { ...other.query, state }, { state, error: 'access_denied' }]) {
+  for (const query of [{ state }, { ...other.query, state }]) {
     refused(await end(node, { ...own, query }), 403, 'The login did not succeed');
   }
   await audited(node, 'wrong nonce');
@@ -191,9 +200,147 @@ test('the ID token wins over UserInfo, and a flag vouches only for the address b
   }
   failAt('/userinfo', 500);
   unpack(await logIn(node));
-  provider.faults = { ...provider.faults, claims: { groups } };
-  refused(await logIn(node), 403, 'You cannot get this certificate');
-  await audited(node, 'UserInfo failed', 'HTTP 500');
+});
+
+test('an address without its flag, and a link in place of a claim, reach the rule as they are', () => {
+  const merged = (...claims: readonly JsonObject[]) => mergedClaims({ claims });
+  const { email } = JANE;
+  assert.equal(merged({ email }, { email_verified: true }), { email });
+  assert.equal(merged({ email_verified: true }, { email }), { email });
+  assert.equal(merged({}, { email, email_verified: false }), { email, email_verified: false });
+  const overage = { _claim_names: { groups: 'src1' } };
+  assert.equal(merged(overage, {}), overage);
+});
+
+test('no outage of an endpoint is shown or audited as a refusal', async () => {
+  const node = await start();
+  const type = { 'Content-Type': 'application/json' };
+  for (const path of ['/keys', '/token', '/userinfo']) {
+    for (const [status, body] of [
+      [500, ''],
+      [429, '{"error":"slow_down"}'],
+      [400, '{"error":"temporarily_unavailable"}'],
+      [404, ''],
+      [200, '<html>'],
+      [200, '{"keys":[]}'],
+    ] as const) {
+      const respond = (reply: ServerResponse) => void reply.writeHead(status, type).end(body);
+      provider.faults = {
+        claims: { groups: undefined },
+        userInfo: JANE,
+        outage: { path, respond },
+      };
+      skipTime(CACHE_MS);
+      refused(await logIn(node), 502, 'The login service is not available');
+    }
+  }
+  assert.not.match(node.lines.join(''), 'request denied');
+});
+
+test('a failure of UserInfo excuses only a claim that it could have had', async () => {
+  const node = await start();
+  for (const [status, claims, expected] of [
+    [503, { ...JANE, groups: undefined }, 502],
+    [503, { ...JANE, email_verified: undefined }, 502],
+    [503, { ...JANE, groups: ['guests'] }, 403],
+    [401, { groups: JANE.groups }, 502],
+    [401, { ...JANE, groups: undefined }, 403],
+  ] as const) {
+    failAt('/userinfo', status);
+    provider.faults = { ...provider.faults, claims };
+    assert.is((await logIn(node)).status, expected, JSON.stringify([status, claims]));
+  }
+  await audited(node, 'UserInfo failed', 'HTTP 401');
+});
+
+test("each failure in a callback has its own page, and no visitor's callback raises a warning", async () => {
+  const node = await start('[server]\ntrusted_proxies = ["127.0.0.1"]\n');
+  const { path, cookie, query } = await begin(node);
+  for (const [sent, status, title] of [
+    ['error=access_denied&error_description=not+assigned', 403, 'The login service refused'],
+    ['error=access_denied&error_subcode=cancel', 403, 'The login was canceled'],
+    ['error=temporarily_unavailable', 502, 'The login service is not available'],
+    ['code=used', 403, 'This login has ended'],
+    ...['error=invalid_client', 'code=a&code=b', 'code=a&iss=b', 'token=a', 'response=a'].map(
+      (each) => [each, 403, 'The login did not succeed'] as const,
+    ),
+  ] as const) {
+    for (const host of [1, 2, 3]) {
+      const headers = { cookie, 'x-forwarded-for': `192.0.2.${host}` };
+      const page = await visit(node, `${path}?state=${query['state']}&${sent}`, { headers });
+      refused(page, status, title);
+    }
+    assert.equal(await warnings(node), [], sent);
+  }
+});
+
+test('a refusal names the account, and leads to a login with another', async () => {
+  const node = await start();
+  provider.faults = { claims: { email: '<b>@example.org' } };
+  const { text } = await logIn(node);
+  assert.match(text, 'logged in as &lt;b&gt;@example.org');
+  const { pathname, search } = new URL(/<a href="([^"]+)"/.exec(text)![1]!);
+  assert.match((await visit(node, pathname + search)).text, 'prompt=login');
+});
+
+test('only the refusal of three people in a row is a warning, and any login ends it', async () => {
+  const node = await start();
+  const refuse = async (sub: string) => {
+    provider.faults = { claims: { sub } };
+    refused(await logIn(node), 403, 'You cannot get this certificate');
+    return warnings(node);
+  };
+  for (const sub of ['sam', 'sam', 'sam', 'kim']) assert.equal(await refuse(sub), []);
+  assert.equal(await refuse('lee'), ['requests-denied']);
+  assert.match(
+    node.server.health.findings.find(({ code }) => code === 'requests-denied')!.fix,
+    'people.md',
+  );
+  provider.faults = { claims: JANE };
+  unpack(await logIn(node));
+  assert.equal(await warnings(node), []);
+});
+
+test('logins in two tabs each yield one certificate', async () => {
+  const node = await start();
+  const first = await begin(node);
+  const second = await begin(node, undefined, first.cookie);
+  const page = await end(node, { ...first, cookie: second.cookie });
+  assert.match(page.text, 'remove the old certificate');
+  const cookie = page.headers.getSetCookie()[0]!.split(';')[0]!;
+  refused(await end(node, { ...first, cookie }), 400, 'This login has ended');
+  unpack(await end(node, { ...second, cookie }));
+});
+
+test('a login whose browser has left issues nothing', async () => {
+  const node = await start();
+  const { path, cookie, query } = await begin(node);
+  const browser = new AbortController();
+  const held = Promise.withResolvers<ServerResponse>();
+  provider.faults = { claims: JANE, outage: { path: '/userinfo', respond: held.resolve } };
+  const init = { headers: { cookie }, signal: browser.signal };
+  const left = visit(node, `${path}?${new URLSearchParams(query)}`, init).catch(() => {});
+  const reply = await held.promise;
+  browser.abort();
+  await left;
+  provider.faults = { claims: JANE };
+  unpack(await logIn(node));
+  reply.writeHead(200, { 'Content-Type': 'application/json' }).end('{"sub":"jane"}');
+  await node.until('finish the login', async () => {
+    const metrics = await (await fetch(`${node.url}/metrics`)).text();
+    return /route="login-callback".*"4(00|xx)"/.test(metrics);
+  });
+  assert.is((await json(node, 'cert', 'list')).items.length, 1);
+});
+
+test('a client that is registered for HTTP Basic works with client_auth_method', async () => {
+  const method = 'client_auth_method = "client_secret_basic"';
+  const node = await start('', (text) => text.replace('[tokens.staff]', `$&\n${method}`));
+  const metadata = {
+    token_endpoint_auth_methods_supported: ['client_secret_post', 'client_secret_basic'],
+  };
+  provider.faults = { claims: JANE, authMethod: 'client_secret_basic', metadata };
+  unpack(await logIn(node));
 });
 
 test('EST accepts neither a bearer token for such a profile, nor its certificates', async () => {
@@ -262,14 +409,15 @@ test('invented codes do not flood the provider, and do not lock out their addres
   unpack(await end(node, callbacks[0]!));
 });
 
-test("a client secret that the provider rejects is logged as the CA's failure", async () => {
+test('a client secret that the provider rejects is logged, and is a finding while it lasts', async () => {
   const node = await start();
   provider.faults = { tokenError: { error: 'invalid_client' } };
   refused(await logIn(node), 502, 'The login service is not available');
   assert.match(node.lines.join(''), /login: request failed.*invalid_client/);
-  const callback = await begin(node);
-  const query = { state: callback.query['state']!, error: 'invalid_client' };
-  refused(await end(node, { ...callback, query }), 403, 'The login did not succeed');
+  await akamu(node, 'reload');
+  assert.ok((await warnings(node)).includes('token-keys-unavailable'));
+  provider.faults = {};
+  assert.equal(await warnings(node), []);
 });
 
 test('claims that are refused cost no key', async () => {
@@ -292,6 +440,7 @@ test('a login counts against the rate limits', async () => {
   const page = await logIn(node);
   refused(page, 429, 'There are too many requests');
   assert.ok(Number(page.headers.get('retry-after')) > 60);
+  assert.match(page.text, /Start again in about \d+ (minutes|hours|days), after 2/);
 });
 
 test('operators see a person, who can return after a lost laptop but not after leaving', async () => {
@@ -319,9 +468,6 @@ test('operators see a person, who can return after a lost laptop but not after l
   assert.not.match(outputs[3]!, 'lock one out');
   assert.match(await akamu(node, 'audit', 'list'), 'logged in as jane');
   await audited(node, 'is deactivated', JANE.email);
-  await node.server.health.refresh();
-  const finding = () => node.server.health.findings.find(({ code }) => code === 'requests-denied');
-  assert.match(finding()!.fix, 'people.md');
 });
 
 test.run();

@@ -1,10 +1,13 @@
 // The pages that a person sees: before the login, with the certificate, and after a failure.
 // Invariant: they are never cached, and a failure shows neither its reason nor a configured value.
 
+import { formatOffset } from '../../../../core/lib/time.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import { formatDate, formatSecond } from '../../../../io/printable.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { LIFETIME_MINUTES } from '../../../openid/attempt.ts';
+import type { FailureKind } from '../../../openid/errors.ts';
+import { OTHER_ACCOUNT } from '../../../openid/provider.ts';
 import { choices, PAGE_HEADERS, publicPage, timeOf } from '../../acme/welcome/public-page.ts';
 import type { EstResponse } from '../response.ts';
 import { IMPORT_STEPS } from './import-steps.ts';
@@ -18,30 +21,37 @@ interface Download {
   readonly password: string;
 }
 
-type Failure = readonly [title: string, text: string];
+/** As EST would report it. */
+export interface Failure extends EstResponse {
+  /** Set if it comes from the provider. */
+  readonly kind?: FailureKind;
+  /** These are set once the provider has said who is logging in. */
+  readonly subject?: string;
+  readonly account?: string;
+}
 
-const DENIED: Failure = [
-  'You cannot get this certificate',
-  'You have logged in, but your account does not qualify for it. Check that you used your work account.',
-];
-const UNAVAILABLE: Failure = [
+type Wording = readonly [title: string, text: string];
+
+const UNAVAILABLE: Wording = [
   'No certificate is available right now',
   'The certificate authority could not finish your request. Start again in a few minutes.',
 ];
-const ENDED: Failure = [
+const ENDED: Wording = [
   'This login has ended',
-  `A certificate is shown only once, and a login lasts ${LIFETIME_MINUTES} minutes. If you ` +
-    'still need a certificate, start again, and finish in the same browser, with cookies allowed.',
+  `A login works only once, and lasts ${LIFETIME_MINUTES} minutes. If you still need a ` +
+    'certificate, start again, and finish in the same browser, with cookies allowed.',
 ];
-const BY_STATUS: { readonly [status: number]: Failure } = {
-  401: [
-    'The login did not succeed',
-    'It was canceled or already used, or it could not be verified.',
+const BY_KIND: { readonly [kind in FailureKind]?: Wording } = {
+  canceled: ['The login was canceled', 'If you still need a certificate, start again.'],
+  refused: [
+    'The login service refused access',
+    'Check that you used your work account, and that you allowed access if you were asked. ' +
+      'If so, ask your administrator to give you access.',
   ],
-  429: [
-    'There are too many requests',
-    'Wait a moment, and reload this page. If that fails, start again later.',
-  ],
+  used: ENDED,
+};
+const BY_STATUS: { readonly [status: number]: Wording } = {
+  401: ['The login did not succeed', 'The response of the login service could not be verified.'],
   502: ['The login service is not available', 'Start again in a few minutes.'],
 };
 
@@ -65,21 +75,39 @@ export function certificatePage(download: Download): WebResponse {
 <p class="buttons"><a href="data:application/x-pkcs12;base64,${file}" download="${fileName}">Download certificate</a></p>
 <h2>Import it</h2>
 ${choices(IMPORT_STEPS)}
-<p class="note">Then delete the file. If you lose the device, tell your administrator at once.</p>`;
+<p class="note">Then delete the file. If you are renewing, also remove the old certificate, or your browser may keep sending it. Both may have the same name, so check which expires first.</p>
+<p class="note">If you lose the device, tell your administrator at once.</p>`;
   const lead = 'This page is shown only once, so keep it open until you have imported the file.';
   return page(200, 'Your certificate is ready', lead, body);
 }
 
-export function failurePage({ status, problem, headers }: EstResponse, url: string): WebResponse {
-  const [title, text] =
-    BY_STATUS[status] ?? (status >= 500 ? UNAVAILABLE : problem ? DENIED : ENDED);
+export function failurePage(failure: Failure, url: string): WebResponse {
+  const { status, problem, headers, kind } = failure;
+  const retryAfter = headers.filter(([name]) => name === 'Retry-After');
+  const [title, text] = wordingOf(failure, Number(retryAfter[0]?.[1] ?? 0) * 1000);
   const help = html`<p>If you need help, give your administrator this time: ${formatSecond(Date.now())}.</p>`;
+  const link =
+    status === 403 || kind === 'refused'
+      ? html`<a href="${url}?${OTHER_ACCOUNT}">Start again with another account</a>`
+      : html`<a href="${url}">Start again</a>`;
   const body = html`${status === 400 && !problem ? undefined : help}
-<p class="buttons"><a href="${url}">Start again</a></p>`;
+<p class="buttons">${link}</p>`;
   // A 401 needs a challenge, for which a browser would show a password prompt.
   const response = page(status === 401 ? 403 : status, title, text, body);
-  const retryAfter = headers.filter(([name]) => name === 'Retry-After');
   return { ...response, headers: [...response.headers, ...retryAfter] };
+}
+
+function wordingOf({ status, problem, kind, account }: Failure, waitMs: number): Wording {
+  if (status === 429) {
+    const time = `${formatOffset(waitMs)}, after ${formatSecond(Date.now() + waitMs)}`;
+    return ['There are too many requests', `Start again in about ${time}.`];
+  }
+  const denied: Wording = [
+    'You cannot get this certificate',
+    `You are logged in as ${account}, and this account does not qualify for it.`,
+  ];
+  const known = (kind && BY_KIND[kind]) ?? BY_STATUS[status];
+  return known ?? (status >= 500 ? UNAVAILABLE : problem ? denied : ENDED);
 }
 
 function page(status: number, title: string, lead: string, body: Html): WebResponse {

@@ -20,8 +20,9 @@ class Provider {
   readonly turns: Turns = new Turns();
   #cached: { readonly atMs: number; readonly metadata: ReturnType<typeof discover> } | undefined;
 
-  constructor({ issuer, audience: clientId, clientSecret, proxy }: LoginConfig) {
-    const client = { clientId, clientSecret, clientAuthMethod: 'client_secret_post' } as const;
+  constructor(section: LoginConfig) {
+    const { issuer, audience: clientId, clientSecret, clientAuthMethod, proxy } = section;
+    const client = { clientId, clientSecret, clientAuthMethod };
     this.registration = { issuer, ...client, proxy, section: '[tokens]' };
   }
 

@@ -46,8 +46,8 @@ export async function visit(node: FileNode, path: string, init: RequestInit = {}
   return { status: response.status, headers: response.headers, text: await response.text() };
 }
 
-export async function begin(node: FileNode, path = '/login/staff'): Promise<Callback> {
-  const { status, headers, text } = await visit(node, path);
+export async function begin(node: FileNode, path = '/login/staff', cookie = ''): Promise<Callback> {
+  const { status, headers, text } = await visit(node, path, { headers: { cookie } });
   assert.is(status, 200, text);
   const link = /<a href="([^"]+)"/.exec(text)![1]!.replaceAll('&amp;', '&');
   const query = (await (await fetch(link)).json()) as Callback['query'];
