@@ -1,13 +1,12 @@
 // Authenticates Akamu at the token endpoint (RFC 6749 §2.3.1), and remembers a rejected secret.
 // Invariant: only the token endpoint's response starts or ends a rejection, never a callback.
 
-import { ProviderError, tokenError } from './errors.ts';
+import { type FailureKind, type ProviderError, tokenError } from './errors.ts';
 import type { Registration } from './provider.ts';
 import { jsonOf } from './transport.ts';
 
 /** Posts a form to the token endpoint, with further headers. */
 type Post = (form: URLSearchParams, headers: Record<string, string>) => Promise<Response>;
-/** An outage is thrown instead. */
 type Result = Response | ProviderError;
 
 interface Rejection {
@@ -32,29 +31,33 @@ export async function requestTokens(
   const method = [configured, ...METHODS].find((each) => [offered].flat().includes(each));
   const send = async (sent: URLSearchParams): Promise<Result> => {
     const first = await authenticate(post, sent, registration, method);
-    const hasReachedCode = first instanceof Response || first.kind === 'used';
-    if (hasReachedCode || (method ?? configured) === configured) return first;
+    // A request that got as far as the code was authenticated.
+    if (hasKind(first, 'ok', 'used') || (method ?? configured) === configured) return first;
     // Some providers accept a method that they do not list.
     const second = await authenticate(post, sent, registration);
-    return isRejection(second) ? first : second;
+    return hasKind(second, 'client', 'outage') ? first : second;
   };
   const result = await send(form);
+  if (result instanceof Response) {
+    REJECTIONS.delete(keyOf(registration));
+    return result;
+  }
   const probe = () => send(new URLSearchParams({ ...Object.fromEntries(form), code: 'probe' }));
-  if (isRejection(result)) REJECTIONS.getOrInsert(keyOf(registration), { error: result, probe });
-  if (result instanceof ProviderError) throw result;
-  REJECTIONS.delete(keyOf(registration));
-  return result;
+  if (result.kind === 'client')
+    REJECTIONS.getOrInsert(keyOf(registration), { error: result, probe });
+  throw result;
 }
 
 /** Why the provider rejects this client, if it has at a login, and has not accepted it since. */
 export async function clientRejection(registration: Registration): Promise<Error | undefined> {
   const rejection = REJECTIONS.get(keyOf(registration));
   if (rejection === undefined) return undefined;
-  const result = await rejection.probe().catch(() => undefined);
-  if (result && isRejection(result)) rejection.hasProbeFailed = true;
+  const result = await rejection.probe().catch((error: ProviderError) => error);
+  if (hasKind(result, 'client')) rejection.hasProbeFailed = true;
   // A provider that checks the code first never rejects a probe, so there only a login counts.
-  else if (result && rejection.hasProbeFailed) REJECTIONS.delete(keyOf(registration));
-  return REJECTIONS.get(keyOf(registration))?.error;
+  if (!rejection.hasProbeFailed || hasKind(result, 'client', 'outage')) return rejection.error;
+  REJECTIONS.delete(keyOf(registration));
+  return undefined;
 }
 
 async function authenticate(
@@ -72,8 +75,8 @@ async function authenticate(
   return tokenError(response, await jsonOf(response)) ?? response;
 }
 
-function isRejection(result: Result): result is ProviderError & { readonly kind: 'client' } {
-  return result instanceof ProviderError && result.kind === 'client';
+function hasKind(result: Result, ...kinds: readonly (FailureKind | 'ok')[]): boolean {
+  return kinds.includes(result instanceof Response ? 'ok' : result.kind);
 }
 
 function keyOf({ issuer, clientId, clientSecret, clientAuthMethod }: Registration): string {

@@ -52,13 +52,13 @@ test('RFC 6749 §5.2: a rejected client has many shapes, and a bad code is none 
     ['client', 401, undefined],
     ['client', 400, undefined, challenge],
     ['used', 401, 'invalid_grant', challenge],
+    ['outage', 403, undefined],
     ['callback', 400, 'invalid_request'],
     [undefined, 200, undefined, challenge],
   ] as const) {
     const response = new Response('', { status, headers });
     assert.is(tokenError(response, error ? { error } : {})?.kind, kind, `${status} ${error}`);
   }
-  assert.throws(() => tokenError(new Response('', { status: 403 }), {}), /unexpected response/);
 });
 
 test.run();

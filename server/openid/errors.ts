@@ -76,7 +76,7 @@ export function explain(
   return { ...refusal(CODES[kind], error, fix), kind };
 }
 
-/** The error in a response of the token endpoint (RFC 6749 §5.2), if any. Throws for garbage. */
+/** The error in a response of the token endpoint (RFC 6749 §5.2), if it has one. */
 export function tokenError(response: Response, body: JsonObject): ProviderError | undefined {
   const { error: code, error_description: description } = body;
   // The description could quote our request, in any encoding. Entra ID's error number is safe.
@@ -89,8 +89,7 @@ export function tokenError(response: Response, body: JsonObject): ProviderError 
     return new ProviderError(`the provider rejected the client: ${reason}`, CHECK_CLIENT, 'client');
   if (typeof code === 'string')
     return new ProviderError(`the provider refused the code: ${reason}`, RETRY, 'callback');
-  if (!response.ok) throw unexpected(response);
-  return undefined;
+  return response.ok ? undefined : unexpected(response);
 }
 
 export function unexpected({ status }: Response): ProviderError {

@@ -286,7 +286,7 @@ test('a refusal names the account, and leads to a login with another', async () 
 test('only the refusal of three people in a row is a warning, and any login ends it', async () => {
   const node = await start();
   const refuse = async (sub: string) => {
-    provider.faults = { claims: { sub } };
+    provider.faults = { claims: { sub }, userInfo: { sub } };
     refused(await logIn(node), 403, 'You cannot get this certificate');
     return warnings(node);
   };
