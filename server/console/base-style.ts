@@ -29,7 +29,7 @@ h3 { margin: 1.5rem 0 .5rem; font-size: 1.05rem; }
 p { margin: .6rem 0; text-wrap: pretty; }
 a { color: var(--accent); }
 a:focus-visible, summary:focus-visible, pre:focus-visible { outline: 3px solid var(--accent); outline-offset: 3px; }
-.lead { margin-top: .5rem; font-size: 1.1rem; color: var(--soft); }
+.lead { margin-top: .5rem; font-size: 1.1rem; color: var(--soft); overflow-wrap: anywhere; }
 .note { font-size: .92rem; color: var(--soft); }
 code, pre, .value { font-family: ui-monospace, "SF Mono", Menlo, Consolas, "DejaVu Sans Mono", monospace; }
 pre, .value {

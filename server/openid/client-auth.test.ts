@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { clientRejection, requestTokens } from './client-auth.ts';
-import type { Registration } from './provider.ts';
+import { clientRejection, type Registration, requestTokens } from './client-auth.ts';
 
 const [BASIC, POST] = ['client_secret_basic', 'client_secret_post'] as const;
 

@@ -2,8 +2,18 @@
 // Invariant: only the token endpoint's response starts or ends a rejection, never a callback.
 
 import { type FailureKind, type ProviderError, tokenError } from './errors.ts';
-import type { Registration } from './provider.ts';
 import { jsonOf } from './transport.ts';
+
+/** Akamu's registration at a provider, as a confidential client. */
+export interface Registration {
+  readonly issuer: string;
+  readonly clientId: string;
+  readonly clientSecret: string;
+  readonly clientAuthMethod: 'client_secret_post' | 'client_secret_basic';
+  readonly proxy: string | undefined;
+  /** Where these settings are, unless that is `[oidc]`. */
+  readonly section?: string;
+}
 
 /** Posts a form to the token endpoint, with further headers. */
 type Post = (form: URLSearchParams, headers: Record<string, string>) => Promise<Response>;

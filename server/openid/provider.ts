@@ -8,20 +8,9 @@ import type { JsonObject } from '../../core/lib/json.ts';
 import type { ClientTls } from '../../io/pki/client-tls.ts';
 import { sanitizeLine } from '../../io/printable.ts';
 import type { Attempt } from './attempt.ts';
-import { requestTokens } from './client-auth.ts';
+import { type Registration, requestTokens } from './client-auth.ts';
 import { explain, ProviderError, SHARED_SECRET_SIGNATURE } from './errors.ts';
 import { providerFetch } from './transport.ts';
-
-/** Akamu's registration at a provider, as a confidential client. */
-export interface Registration {
-  readonly issuer: string;
-  readonly clientId: string;
-  readonly clientSecret: string;
-  readonly clientAuthMethod: 'client_secret_post' | 'client_secret_basic';
-  readonly proxy: string | undefined;
-  /** Where these settings are, unless that is `[oidc]`. */
-  readonly section?: string;
-}
 
 /** Who has logged in. */
 export interface Identity {

@@ -126,13 +126,15 @@ test('a token enrolls until a minute after its end, and a withdrawn key for ten 
   await assertEnd(Date.now() + 10 * MINUTE_MS, { 'a cached key': withdrawn }, 2 * MINUTE_MS);
 });
 
-test("a provider's ID token works until half a minute after its end", async () => {
+test("a provider's ID token works until a minute after its end", async () => {
   const provider = new FaultyProvider();
   await provider.start();
   try {
     provider.faults = { claims: { ...JANE, exp: END_MS / 1000 } };
     const node = await startWith(CA, `[tls]\nenabled = false\n${peopleSettings(provider.issuer)}`);
-    await assertEnd(END_MS + 30_000, { 'a login': async () => (await logIn(node)).status === 200 });
+    await assertEnd(END_MS + MINUTE_MS, {
+      'a login': async () => (await logIn(node)).status === 200,
+    });
   } finally {
     await provider.close();
   }

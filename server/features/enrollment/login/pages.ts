@@ -75,8 +75,8 @@ export function certificatePage(download: Download): WebResponse {
 <p class="buttons"><a href="data:application/x-pkcs12;base64,${file}" download="${fileName}">Download certificate</a></p>
 <h2>Import it</h2>
 ${choices(IMPORT_STEPS)}
-<p class="note">Then delete the file. If you are renewing, also remove the old certificate, or your browser may keep sending it. Both may have the same name, so check which expires first.</p>
-<p class="note">If you lose the device, tell your administrator at once.</p>`;
+<p class="note">Then delete the file. If you are renewing, also remove the old certificate, or your browser may keep sending it.
+Both may have the same name, so check which expires first. If you lose the device, tell your administrator at once.</p>`;
   const lead = 'This page is shown only once, so keep it open until you have imported the file.';
   return page(200, 'Your certificate is ready', lead, body);
 }

@@ -2,7 +2,8 @@
 // Invariant: whatever visitors send, a node fetches a section's metadata once in `CACHE_MS`.
 
 import type { ClientTls } from '../../../../io/pki/client-tls.ts';
-import { discover, type Registration } from '../../../openid/provider.ts';
+import type { Registration } from '../../../openid/client-auth.ts';
+import { discover } from '../../../openid/provider.ts';
 import type { LoginConfig } from '../settings.ts';
 import { Turns } from './turns.ts';
 
