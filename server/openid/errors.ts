@@ -44,7 +44,7 @@ export const SHARED_SECRET_SIGNATURE = [
 
 /** By the library's message. Any other error means that the provider has sent garbage. */
 const MISMATCHES: readonly (readonly [RegExp, FailureKind, error: string, fix: string])[] = [
-  [/"iss".*parameter|parameter "iss"/, 'callback', 'the callback has the wrong issuer', RETRY],
+  [/response parameter/, 'callback', 'the callback has the wrong issuer', RETRY],
   [/[pP]arameters"|only once|hybrid/, 'callback', 'the callback is malformed', RETRY],
   [/"nonce"/, 'callback', 'the ID token has the wrong nonce, so it is from another login', RETRY],
   [/"iss"/, 'token', 'the ID token is from the wrong issuer', 'check issuer in [oidc]'],
