@@ -22,11 +22,11 @@ become() {
 log_in() {
   become "${3-$1}" "${@:4}"
   local at=(--resolve "ca.example.com:443:${address[$2]}") link page
-  link=$(browse https://ca.example.com/login/staff "${at[@]}" | grep -om 1 'https://login\.example\.com[^"]*' | sed 's/&amp;\|&#38;/\&/g')
+  link=$(browse https://ca.example.com/login/staff "${at[@]}" | grep -o 'https://login\.example\.com[^"]*' | sed 's/&amp;\|&#38;/\&/g')
   page=$(browse "$link" "${at[@]}")
   contains "$page" 'Your certificate is ready' || return
   grep -oP 'href="data:application/x-pkcs12;base64,\K[^"]+' <<<"$page" | base64 -d | here tee "$1.p12" >/dev/null
-  sed 's/<[^>]*>//g' <<<"$page" | grep -oEm 1 '\w{5}(-\w{5}){4}' | here tee "$1.password" >/dev/null
+  grep -oP 'class="value">\K[^<]+' <<<"$page" | here tee "$1.password" >/dev/null
 }
 
 # enroll_terminal PERSON: writes job.crt and job.key.
