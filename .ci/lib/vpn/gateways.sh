@@ -29,6 +29,7 @@ install_server_files() {
   here install -t "$openvpn_folder" -m 600 "${server_files[@]}"
   here install -t /etc/nginx -m 600 "${server_files[@]}"
   here install -t "$radius_folder/certs" -o freerad -m 600 "${server_files[@]}"
+  here install -d -o freerad "$radius_folder/certs/empty"
 }
 
 stop_gateways() {
