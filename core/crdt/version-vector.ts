@@ -175,6 +175,10 @@ function readEntries(json: readonly unknown[], min: 0 | 1): readonly Difference[
 }
 
 /** True for `<node id>.<incarnation>`. */
+export function isVectorJson(json: unknown): json is Json {
+  return vectorFromJson(json) !== undefined;
+}
+
 export function isOrigin(json: unknown): json is Origin {
   return typeof json === 'string' && ORIGIN.test(json);
 }

@@ -500,7 +500,7 @@ export class ServerNode {
     const url = advertisedUrl(config, hostname());
     const settings = async () => ({
       ...sharedSettings(this.live.current),
-      journal: await this.journal.losses.peerReport(),
+      journal: await this.journal.losses.peerReport(this.engine.operator()),
     });
     return { config: gossip, url, tls: this.#outbound.to('peers'), log, metrics, settings };
   }

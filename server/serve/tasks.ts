@@ -56,5 +56,8 @@ export class BackgroundTasks {
     await journal.auditForgetting(engine, audit);
     if (engine.running) await auditRejoin(engine.running.store, engine, audit);
     await auditPendingExports(live.current, engine, audit);
+    // A node that joins must learn of a restore, even before the next health check.
+    const node = engine.operator();
+    if (node !== 'stopped') await journal.losses.notePeriods(node);
   }
 }

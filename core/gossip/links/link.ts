@@ -67,6 +67,7 @@ export type Blocked = 'outgoing' | 'incoming';
 
 /** What the syncs with a member have shown. It is kept while the link is inactive. */
 export interface SyncHistory {
+  readonly firstSyncMonoMs?: number | undefined;
   readonly responseMonoMs?: number | undefined;
   /** When it last responded to a sync that was not reversed. */
   readonly directResponseMonoMs?: number | undefined;
@@ -296,6 +297,7 @@ export class Link {
   updateHistory({ endsSync, isReversed, isIncoming, result }: Synced, monoMs: number): void {
     const before = this.#history;
     this.#history = {
+      firstSyncMonoMs: before.firstSyncMonoMs ?? monoMs,
       responseMonoMs: endsSync ? monoMs : before.responseMonoMs,
       directResponseMonoMs: endsSync && !isReversed ? monoMs : before.directResponseMonoMs,
       agrees: result.agrees ?? before.agrees,

@@ -2,7 +2,7 @@
 
 import { KEY_TYPES } from '../../../io/pki/x509/key-type.ts';
 import { type Command, lazy, type Option } from '../../cli/command.ts';
-import { JSON_OPTION, LIMIT, SERVER_OPTIONS } from '../../cli/options.ts';
+import { JSON_OPTION, LIMIT, SERVER_OPTIONS, YES } from '../../cli/options.ts';
 import { routeOptions } from '../../cli/route-options.ts';
 import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../ca/authority/leaves/key-formats.ts';
 import { ACCOUNT_QUERY, CERTIFICATE_QUERY, EAB_KEY_BODY, ORDER_QUERY } from './api/parameters.ts';
@@ -220,13 +220,14 @@ export const CERTIFICATE_COMMANDS: readonly Command[] = [
   },
   {
     words: ['account', 'deactivate'],
-    summary: 'Permanently deactivate the account of a client, a device or a person.',
+    summary: 'Permanently deactivate the account of a client, a device or a workload.',
     details: [
       'The account can no longer make requests (RFC 8555 section 7.3.6), but its certificates',
-      'stay valid. You can run this on any node of a cluster.',
+      'stay valid. At a terminal, it asks for confirmation. To shut out a person, disable them',
+      'at their provider instead, and run `akamu cert revoke --exact-name ADDRESS`.',
     ],
     argument: { name: 'ID', doc: 'Account ID (the last part of the account URL).' },
-    options: [...SERVER_OPTIONS, JSON_OPTION],
+    options: [YES, ...SERVER_OPTIONS, JSON_OPTION],
     run: lazy(async () => (await import('./cli/accounts.ts')).deactivateAccount),
   },
   {

@@ -10,6 +10,8 @@ const ENROLLMENT_TEXTS: Record<Enrollment, string> = {
   'est-token': 'over EST, with a token',
   login: 'by a person who logged in',
 };
+const AT_THE_PROVIDER =
+  'This person can log in for a new certificate unless the provider stops them. Disable a leaver there, and end the sessions of a lost device.';
 const UNKNOWN_ACCESS = 'The holder may be able to enroll again. An administrator can check that.';
 
 export function enrollmentText(enrollment: Enrollment | undefined): string | null {
@@ -21,6 +23,7 @@ export function accessLines({ enrollment, device, workload, person }: Enrolled):
   if (device) return [deviceAccess(device)];
   if (workload) return workloadAccess(workload);
   if (person) return personAccess(person);
+  if (enrollment === 'login') return [AT_THE_PROVIDER];
   return enrollment ? [UNKNOWN_ACCESS] : [];
 }
 
@@ -45,12 +48,12 @@ function deviceAccess(device: Device): string {
 }
 
 function personAccess(person: WorkloadAccess): readonly string[] {
-  const { account, profile, isActive, canEnroll, profiles } = person;
+  const { profile, isActive, canEnroll, profiles } = person;
   const state = canEnroll
-    ? 'This person can still log in for a new certificate. If they have lost a device, end their sessions at the provider.'
+    ? AT_THE_PROVIDER
     : `This person cannot log in while this node has no [tokens.${profile}] for their provider.`;
   const own = isActive
-    ? `${state} Only if they have left, deactivate their account, which is permanent, with: akamu account deactivate ${shellWord(account)}`
+    ? state
     : `This person can never get a certificate with the profile "${profile}" again.`;
   const others = profiles.filter((name) => name !== profile);
   return [
@@ -68,7 +71,7 @@ function workloadAccess(workload: WorkloadAccess): readonly string[] {
     ? `The workload can still enroll again with any token that [tokens.${profile}] accepts.`
     : `The workload cannot enroll with the profile "${profile}" while this node has no [tokens.${profile}] for its issuer.`;
   const own = isActive
-    ? `${state} To bar its subject "${subject}" permanently, run: akamu account deactivate ${shellWord(account)}`
+    ? `${state} If it is a person, disable them at the issuer. To bar a machine's subject "${subject}" permanently, run: akamu account deactivate ${shellWord(account)}`
     : `The subject "${subject}" can never enroll with the profile "${profile}" again.`;
   const others = profiles.map((name) =>
     name === profile

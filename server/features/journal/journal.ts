@@ -85,6 +85,7 @@ export class Journal implements Fallible {
       journal: this,
       file: this.#location && ownFile(this.#location),
       hasOwnVolume: this.#hasOwnVolume,
+      holdsJournals: () => this.held.journals.length > 0,
       writer: () => this.#writer,
       log,
     });

@@ -117,6 +117,7 @@ async function trackerOf(loss: Partial<Loss>, hasOwnVolume = false) {
     journal: { failures, probe: async () => {} },
     file: join(directory, 'journal.log'),
     hasOwnVolume,
+    holdsJournals: () => false,
     writer: () => undefined,
     log: SILENT_LOG,
   });
@@ -142,19 +143,26 @@ test("no peer's acceptance covers another CA's journal, or a volume that may be 
   for (const hasOwnVolume of [false, true]) {
     const { tracker, setAside, files } = await trackerOf({}, hasOwnVolume);
     for (const suffix of ['1.foreign', '1.missing']) setAside(suffix);
-    await tracker.settleWith({ periods: [{ fromMs: 0, toMs: Date.now() }], accepted: [] });
+    await tracker.settleWith({
+      periods: [{ fromMs: 0, toMs: Date.now() }],
+      accepted: [],
+      syncAges: {},
+    });
     assert.equal(files(), ['journal.1.foreign', ...(hasOwnVolume ? ['journal.1.missing'] : [])]);
   }
 });
 
 test('peers hear of a loss only once it is accepted, and of no period while the journal is in doubt', async () => {
   const { tracker, setAside } = await trackerOf({ writes: upTo(5) });
-  assert.equal(await tracker.peerReport(), { periods: [{ fromMs: 0, toMs: 0 }], accepted: [] });
+  assert.equal(await tracker.peerReport('stopped'), {
+    periods: [{ fromMs: 0, toMs: 0 }],
+    accepted: [],
+  });
   await tracker.accept();
-  const { periods, accepted } = await tracker.peerReport();
+  const { periods, accepted } = await tracker.peerReport('stopped');
   assert.equal([periods[0]!.toMs > 0, accepted], [true, [[ORIGIN, 5]]]);
   setAside('1.damaged');
-  assert.equal((await tracker.peerReport()).periods, []);
+  assert.equal((await tracker.peerReport('stopped')).periods, []);
 });
 
 test.run();

@@ -18,6 +18,7 @@ import {
   coversAll,
   EMPTY_VECTOR,
   entriesAhead,
+  isVectorJson,
   joinVectors,
   meetVectors,
   type VersionVector,
@@ -27,7 +28,6 @@ import {
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { serialKeys, showsRevocation } from '../../../core/features/acme/records/revoked-serial.ts';
 import type { Counts } from '../../../core/features/journal/withdrawals.ts';
-import type { Json } from '../../../core/lib/json.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import {
   completeUntilMs,
@@ -79,7 +79,6 @@ export const NO_LOSS: Loss = {
   records: [],
   reapplied: {},
 };
-export const isVectorJson = (value: unknown): value is Json => vectorFromJson(value) !== undefined;
 
 const LOSS: RecordKey = { kind: 'journal.loss', id: 'open' };
 const isStoredLoss = object({

@@ -53,12 +53,13 @@ export const DATA_LOSS_ROUTES = [
     minRole: 'administrator',
     description: "Stop reporting what this node's database has lost.",
     returns: DATA_LOSS,
-    run: async ({ caller, server: { journal, audit, unreadyReason } }) => {
+    run: async ({ caller, node, server: { journal, audit, unreadyReason } }) => {
       // Peers may still fill the gap, and the audit entry might not be stored.
       if (unreadyReason() !== undefined) return undefined;
       const loss = await journal.losses.current();
       const shown = await shownLoss(journal, loss);
       if (shown.missing.length > 0) {
+        await journal.losses.notePeriods(node, true);
         await journal.losses.accept();
         const lost = loss ? describeLoss(loss) : shown.missing[0]!;
         audit.report(journalEvent({ kind: 'loss-accepted', lost, by: caller.name }));

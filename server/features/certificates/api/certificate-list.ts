@@ -6,6 +6,7 @@ import type { Page } from '../../../api/find.ts';
 import type { ServerSide } from '../../../api/route.ts';
 import { found } from '../../../api/search.ts';
 import { optionalFlag } from '../../../api/shape.ts';
+import type { OperatorSide } from '../../../node/engine.ts';
 import { type Export, exportCertificates, MAX_EXPORTED } from '../queries/certificate-export.ts';
 import { countCertificates, type Total } from '../queries/certificate-total.ts';
 import {
@@ -16,11 +17,13 @@ import {
 import { withRequesters } from '../queries/requesters.ts';
 import { similarNames } from '../queries/similar-names.ts';
 import { withCoverageGaps } from './coverage-gaps.ts';
+import type { LostPeriod } from './schemas/certificates.ts';
 
 export interface CertificateList extends Page<CertificateItem> {
   /** Only if the query asked for it. */
   readonly total?: Total;
   readonly similarNames?: readonly string[];
+  readonly lostPeriods?: readonly LostPeriod[];
 }
 
 /** Members of the query of `GET /admin/certs`. */
@@ -43,14 +46,19 @@ type Request = CertificateSearch & {
   readonly suggest?: boolean;
 };
 
-export function listCertificates(server: ServerSide, request: Request): Promise<Answer> {
+export function listCertificates(
+  server: ServerSide,
+  node: OperatorSide,
+  request: Request,
+): Promise<Answer> {
   const { format, ...search } = request;
   if (format === 'csv') return download(exportCertificates(server.reader, search, Date.now()));
-  return found(list(server, search, Date.now()));
+  return found(list(server, node, search, Date.now()));
 }
 
 async function list(
-  { reader, coverageGaps }: ServerSide,
+  { reader, coverageGaps, journal }: ServerSide,
+  node: OperatorSide,
   { total, suggest, ...search }: Request,
   nowMs: number,
 ): Promise<CertificateList> {
@@ -59,9 +67,11 @@ async function list(
   const needsSuggestions = suggest && exactName !== undefined && items.length === 0;
   // `akamu cert export` writes items with `pem` to its archive, where coverage would go stale.
   const marked = search.pem ? items : await withCoverageGaps(items, coverageGaps);
+  const lostPeriods = search.after === undefined ? await journal.losses.notePeriods(node) : [];
   const page = {
     items: await withRequesters(reader, marked, cas),
     next,
+    ...(lostPeriods.length > 0 && { lostPeriods }),
     ...(needsSuggestions && { similarNames: await similarNames(reader, exactName, cas, nowMs) }),
   };
   if (!total) return page;

@@ -79,7 +79,7 @@ export const CERTIFICATE_ROUTES = [
         ...parsePaging(query),
       };
       const hitCache = await server.slots.get(SharedHitCache).current(node);
-      return listCertificates(server, { ...search, hitCache });
+      return listCertificates(server, node, { ...search, hitCache });
     },
   }),
   route({

@@ -6,15 +6,25 @@ import { formatDate, printableData, shellWord } from '../../../../io/printable.t
 import { callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
+  EXIT,
+  type ExitCode,
   type OptionValues,
   printsToTerminal,
   textOption,
 } from '../../../cli/command.ts';
 import { readRouteOptions } from '../../../cli/route-options.ts';
 import { formatDetails, formatTimestamp, search, showFound } from '../../../cli/search-results.ts';
-import { alreadySuffix, findServer, report, show, warn } from '../../../cli/server-command.ts';
+import {
+  alreadySuffix,
+  confirm,
+  findServer,
+  report,
+  show,
+  warn,
+} from '../../../cli/server-command.ts';
 import { ACCOUNT_QUERY, EAB_KEY_BODY, ORDER_QUERY } from '../api/parameters.ts';
 import { accessLines, enrollmentText } from '../enrollment-text.ts';
+import type { AccountItem } from '../queries/accounts.ts';
 import type { BindingItem } from '../queries/eab-keys.ts';
 
 const ORDER_TITLES = ['ID', 'CREATED', 'STATE', 'NAMES'];
@@ -26,15 +36,15 @@ export async function listAccounts(values: OptionValues, context: Context): Prom
   const found = await search(values, context, 'GET /admin/accounts', query);
   const titles = ['ID', 'CREATED', 'STATE', 'CONTACT'];
   showFound(values, context, found, titles, (item) => {
-    const { id, createdMs, state, contact, enrollment, workload, person, binding } = item;
-    const credential = workload
-      ? `token of ${workload.subject}`
-      : `EAB key ${binding ?? 'unknown'}`;
-    const kind = person ? `(person, ${person.profile})` : enrollment && `(EST, ${credential})`;
-    const name = contact.map(plainContact).join(', ') || person?.subject;
-    const holder = [name, kind].filter(Boolean).join(' ');
-    return [id, formatDate(createdMs), state, holder];
+    return [item.id, formatDate(item.createdMs), item.state, holderText(item)];
   });
+}
+
+function holderText({ contact, enrollment, workload, person, binding }: AccountItem): string {
+  const credential = workload ? `token of ${workload.subject}` : `EAB key ${binding ?? 'unknown'}`;
+  const kind = person ? `(person, ${person.profile})` : enrollment && `(EST, ${credential})`;
+  const name = contact.map(plainContact).join(', ') || person?.subject;
+  return [name, kind].filter(Boolean).join(' ');
 }
 
 export async function listOrders(values: OptionValues, context: Context): Promise<void> {
@@ -185,18 +195,29 @@ function plainContact(contact: string): string {
 }
 
 /** Deactivates an account (RFC 8555 §7.3.6). */
-export async function deactivateAccount(values: OptionValues, context: Context): Promise<void> {
+export async function deactivateAccount(values: OptionValues, context: Context): Promise<ExitCode> {
   const server = await findServer(values, context);
   const input = { account: textOption(values, 'ID')! };
+  const shown = printableData(
+    await callRoute(server, 'GET /admin/accounts/{account}', input, 'id'),
+  );
+  const holderName = holderText(shown) || 'an ACME client without a contact';
+  if (context.prompt !== undefined && shown.state === 'valid') {
+    const problem = 'this person could never log in again';
+    if (shown.person) warn(context, { problem, fix: 'disable them at their provider instead' });
+    const question = `Permanently deactivate the account of ${holderName}? Type yes to confirm: `;
+    if (!(await confirm(values, context, question, 'nothing was deactivated'))) return EXIT.failure;
+  }
   const route = 'POST /admin/accounts/{account}/deactivate';
   const response = await callRoute(server, route, input, 'account');
   report(values, context, response, ({ account, status, changed, ...holder }) => {
-    const result = `account ${account} is ${status}${alreadySuffix(changed)}`;
+    const result = `account ${account} is ${status}${alreadySuffix(changed)}holder: ${holderName}\n`;
     const effect = accessLines(holder).join('\n');
     if (effect === '') return result;
     const revoke = `akamu cert revoke --account ${shellWord(account)}`;
     return `${result}${effect}\nThe account's certificates stay valid. To revoke them, run: ${revoke}\n`;
   });
+  return EXIT.ok;
 }
 
 export async function revokeKey(values: OptionValues, context: Context): Promise<void> {

@@ -28,6 +28,7 @@ import {
   show,
 } from '../../../cli/server-command.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
+import type { LostPeriod } from '../../certificates/api/schemas/certificates.ts';
 import { fetchLive, queryOf } from '../../certificates/cli/certificates.ts';
 import { checkFilters } from '../../certificates/cli/filters.ts';
 import { certificateNamedBy } from '../../certificates/cli/serial.ts';
@@ -37,7 +38,14 @@ import type { SameKey } from '../../certificates/queries/same-key.ts';
 import { isUnlisted, revokeCertificate } from './revoke.ts';
 import { warnOfLostFiles } from './revoke-serial.ts';
 import { warnOfSameKeys } from './same-key.ts';
-import { MAX_REVOKED, PREVIEW, previewSelection, warnOfEnrolled } from './selection.ts';
+import {
+  fetchRenamed,
+  MAX_REVOKED,
+  PREVIEW,
+  previewSelection,
+  warnOfEnrolled,
+  warnOfLostPeriods,
+} from './selection.ts';
 
 type Failure = { readonly serial: string; readonly error: AdminFailure };
 
@@ -69,11 +77,12 @@ export async function revokeCertificates(
   }
   const server = await findServer(values, context);
   await requireAllowed(server, 'POST', '/admin/revoke');
+  const lostPeriods = await warnOfLostPeriods(server, context);
   await warnOfLostFiles(server, context, query, reason);
   if (query.exactName !== undefined) await checkFilters(server, query);
   // Revoking an expired certificate dismisses the warning about it.
   const state = query.renewal === 'missed' ? 'expired' : 'valid';
-  const { items, next } =
+  const { items: matches, next } =
     state === 'valid'
       ? await fetchLive(server, query, MAX_REVOKED)
       : await fetchFound(server, 'GET /admin/certs', { ...query, state }, MAX_REVOKED);
@@ -82,22 +91,23 @@ export async function revokeCertificates(
       problem: `more than ${MAX_REVOKED} certificates match`,
       fix: 'use a narrower filter',
     });
+  const items = [...(await fetchRenamed(server, context, query)), ...matches];
   await previewSelection(server, context, query, items);
   // A typo must not look like a revocation that is already done.
   if (items.length === 0) await checkFilters(server, query);
-  if (values.has('dry-run')) return reportDryRun(values, context, items);
+  if (values.has('dry-run')) return reportDryRun(values, context, items, lostPeriods);
   if (items.length === 0) {
     context.stderr(`no ${state} certificates match; nothing to revoke\n`);
-    if (values.has('json')) show(values, context, { revoked: [], failed: [] }, () => '');
+    if (values.has('json'))
+      show(values, context, { revoked: [], failed: [], lostPeriods }, () => '');
     return EXIT.ok;
   }
-  // This advice is wrong after a lost laptop. People get their own after the revocation.
+  // People get their own advice after the revocation.
   const machines = items.filter(({ person }) => !person);
-  warnOfEnrolled(context, machines, 'revocation alone does not lock them out', {
-    fix: 'to lock one out permanently, run',
-    command: 'akamu account deactivate ID',
-  });
-  return (await revokeFound(server, values, context, items, reason)) ? EXIT.ok : EXIT.failure;
+  warnOfEnrolled(context, machines, 'revocation alone does not lock them out');
+  return (await revokeFound(server, values, context, items, reason, lostPeriods))
+    ? EXIT.ok
+    : EXIT.failure;
 }
 
 async function previewOne(values: OptionValues, context: Context): Promise<ExitCode> {
@@ -109,8 +119,18 @@ async function previewOne(values: OptionValues, context: Context): Promise<ExitC
   return reportDryRun(values, context, stored.state === 'revoked' ? [] : [stored]);
 }
 
-function reportDryRun(values: OptionValues, context: Context, items: readonly CertificateItem[]) {
-  const result = { dryRun: true, revoked: items.map(({ serial }) => serial), failed: [] };
+function reportDryRun(
+  values: OptionValues,
+  context: Context,
+  items: readonly CertificateItem[],
+  lostPeriods?: readonly LostPeriod[],
+) {
+  const result = {
+    dryRun: true,
+    revoked: items.map(({ serial }) => serial),
+    failed: [],
+    lostPeriods,
+  };
   report(values, context, result, () => `would revoke ${pluralize(items.length, 'certificate')}`);
   return EXIT.ok;
 }
@@ -121,6 +141,7 @@ async function revokeFound(
   context: Context,
   items: readonly CertificateItem[],
   reason: number,
+  lostPeriods: readonly LostPeriod[] | undefined,
 ): Promise<boolean> {
   const question = `Permanently revoke ${pluralize(items.length, 'certificate')}? Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was revoked'))) return false;
@@ -153,6 +174,7 @@ async function revokeFound(
     `${pluralize(revoked.size, 'certificate')} revoked`,
     ...(unlisted.length > 0 ? [`${unlisted.length} stored but on no CRL`] : []),
     ...(failed.length > 0 ? [`${failed.length} failed; run the command again to retry`] : []),
+    ...(lostPeriods ? ['but any that the restore has lost stay valid'] : []),
   ];
   context.stderr(`${counts.join(', ')}\n`);
   for (const line of truncateList([...access], MAX_HOLDERS)) note(context, line);
@@ -162,6 +184,7 @@ async function revokeFound(
       serial,
       reason: error.message,
     })),
+    lostPeriods,
   };
   if (values.has('json')) show(values, context, result, () => '');
   const stored = [...result.revoked, ...unlisted.map(({ serial }) => serial)];

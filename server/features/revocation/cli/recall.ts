@@ -27,7 +27,7 @@ import { fetchLive, queryOf } from '../../certificates/cli/certificates.ts';
 import { checkFilters } from '../../certificates/cli/filters.ts';
 import type { RecallItem } from '../queries.ts';
 import { warnOfSameKeys } from './same-key.ts';
-import { previewSelection, warnOfEnrolled } from './selection.ts';
+import { previewSelection, warnOfEnrolled, warnOfLostPeriods } from './selection.ts';
 
 type Unlisted = Api['POST /admin/recalls/{recall}']['response']['unlisted'];
 
@@ -63,6 +63,7 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   };
   const server = await findServer(values, context);
   await requireAllowed(server, 'POST', `/admin/recalls/${encodeURIComponent(name)}`);
+  await warnOfLostPeriods(server, context);
   if (query.exactName !== undefined) await checkFilters(server, query);
   const { items, next } = await fetchLive(server, query, MAX_CERTIFICATES);
   if (next !== null) {
@@ -73,10 +74,12 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   }
   await previewSelection(server, context, query, items);
   if (items.length === 0) throw new AdminFailure('no valid certificates match');
-  warnOfEnrolled(context, items, 'a recall cannot notify them or lock them out', {
-    fix: 'make each one renew or enroll again before it is revoked, because a revoked certificate cannot renew; to lock one out permanently, run',
-    command: 'akamu account deactivate ID',
-  });
+  warnOfEnrolled(
+    context,
+    items,
+    'a recall cannot notify them or lock them out',
+    'make each one renew or enroll again before it is revoked, because a revoked certificate cannot renew; ',
+  );
   const fate = fateOf(days, values.has('revoke-replaced'));
   const question = `Ask clients to renew ${pluralize(items.length, 'certificate')} now, and ${fate}? Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was recalled'))) return EXIT.failure;

@@ -2,13 +2,12 @@
 // Invariant: before anything changes, the operator learns of every certificate that a name matches only
 // in part, and of those that it narrowly misses.
 
-import type { Advice } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
-import { printableData, quote, truncateList } from '../../../../io/printable.ts';
-import type { AdminServer } from '../../../cli/admin-client.ts';
+import { formatSecond, printableData, quote, truncateList } from '../../../../io/printable.ts';
+import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
-import { table } from '../../../cli/search-results.ts';
-import { warn } from '../../../cli/server-command.ts';
+import { fetchFound, table } from '../../../cli/search-results.ts';
+import { note, warn } from '../../../cli/server-command.ts';
 import { fetchLive, rowOf, TITLES } from '../../certificates/cli/certificates.ts';
 import {
   AS_SHARED_NAME,
@@ -26,6 +25,11 @@ export const PREVIEW = 20;
 export const MAX_REVOKED = 10_000;
 /** The most certificates that a warning counts. */
 const MAX_MISSED = 1_000;
+const STOP_PERSON = { fix: 'to lock one out, disable them at their provider' };
+const STOP_MACHINE = {
+  fix: 'to lock a machine out permanently, run',
+  command: 'akamu account deactivate ID',
+};
 
 export async function previewSelection(
   server: AdminServer,
@@ -58,12 +62,62 @@ export async function previewSelection(
   }
 }
 
+/** Warns of the periods whose certificates a restore may have lost, and returns them. */
+export async function warnOfLostPeriods(server: AdminServer, context: Context) {
+  const { lostPeriods } = await callRoute(server, 'GET /admin/certs', { limit: 1 }, 'items');
+  for (const { fromMs, toMs, expiresMs } of lostPeriods ?? []) {
+    const start = fromMs === 0 ? 'before' : `between ${formatSecond(fromMs)} and`;
+    warn(context, {
+      problem: `this result may be incomplete: a restore may have lost certificates that were issued ${start} ${formatSecond(toMs)}, and can be valid until ${formatSecond(expiresMs)}`,
+      fix: "an administrator can replace and revoke the intermediate, or find such a certificate's serial number in a server's log, and run",
+      command: 'akamu revoke SERIAL --without-certificate --ca ID',
+    });
+  }
+  return lostPeriods;
+}
+
+/**
+ * The valid matches that the person with this address has under other addresses. An address can pass
+ * to a new person, so it stands for the one who last logged in with it.
+ */
+export async function fetchRenamed(server: AdminServer, context: Context, query: Query) {
+  const { exactName, account, renewal } = query;
+  if (!exactName?.includes('@') || account !== undefined || renewal !== undefined) return [];
+  const { items } = await fetchFound(server, 'GET /admin/certs', { exactName }, MAX_REVOKED);
+  const logins = items.filter(({ person }) => person).sort((a, b) => b.issuedMs - a.issuedMs);
+  const { issuer, subject } = logins[0]?.person ?? {};
+  const named = new Set(items.map(({ serial }) => serial));
+  const renamed: CertificateItem[] = [];
+  for (const [id, [login]] of Map.groupBy(logins, (item) => item.account)) {
+    const search = { ...query, exactName: undefined, account: id };
+    const live = (await fetchLive(server, search, MAX_REVOKED)).items;
+    if (login!.person!.issuer === issuer && login!.person!.subject === subject) {
+      renamed.push(...live.filter(({ serial }) => !named.has(serial)));
+      continue;
+    }
+    const missed = describeMissed(live, named);
+    if (missed === undefined) continue;
+    const problem = `not selected: ${missed.count} of another login that had this address`;
+    warn(context, {
+      problem,
+      fix: 'if you meant one, give its serial number',
+      details: missed.rows,
+    });
+  }
+  if (renamed.length > 0)
+    note(
+      context,
+      `this person has ${pluralize(renamed.length, 'valid certificate')} under another address`,
+    );
+  return renamed;
+}
+
 /** Warns if devices, workloads or people hold some of these certificates. `effect` continues that sentence. */
 export function warnOfEnrolled(
   context: Context,
   items: readonly CertificateItem[],
   effect: string,
-  advice: Advice,
+  fix = '',
 ): void {
   const enrolled = items.filter(({ enrollment }) => enrollment);
   const groups = Map.groupBy(enrolled, ({ workload, person }) => {
@@ -72,7 +126,8 @@ export function warnOfEnrolled(
   });
   for (const [holders, { length }] of groups) {
     const problem = `${holders} hold ${length} of these certificates, and ${effect}`;
-    warn(context, { problem, ...advice });
+    const advice = holders === 'people' ? STOP_PERSON : STOP_MACHINE;
+    warn(context, { problem, ...advice, fix: fix + advice.fix });
   }
 }
 

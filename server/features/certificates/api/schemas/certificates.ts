@@ -77,9 +77,17 @@ export const CERTIFICATE_ITEM = s.object('Certificate', 'A certificate.', {
   pem: s.optional(CONTENTS.pem),
 });
 
+const LOST_PERIOD = s.object('LostPeriod', 'When a restore may have lost certificates.', {
+  fromMs: s.time('Start of the period, or 0 if unknown'),
+  toMs: s.time('End of the period'),
+  expiresMs: s.time('When the last of those certificates expires'),
+});
+export type LostPeriod = s.Infer<typeof LOST_PERIOD>;
+
 export const CERTIFICATE_LIST = [
   s.page(CERTIFICATE_ITEM, {
     total: s.optional(TOTAL),
+    lostPeriods: s.optional(s.list(LOST_PERIOD, 'What no search finds. Only on the first page.')),
     similarNames: s.optional(
       s.texts('Stored names that resemble `exactName`. Only with `suggest=true`.'),
     ),
