@@ -43,6 +43,20 @@ const TOTAL_LOSS: Plan = {
     { kind: 'empty', atUs: 5 * SECOND, node: 1, downUs: SECOND },
   ],
 };
+/** A host without the journal of its database requests its peers' evidence. */
+const NEW_HOST: Plan = {
+  ...TOTAL_LOSS,
+  decisions: [
+    {
+      kind: 'restore',
+      atUs: 5 * SECOND,
+      node: 0,
+      backupUs: 2 * SECOND,
+      downUs: SECOND,
+      host: 'standby',
+    },
+  ],
+};
 
 test('the default swarm plans operations that make every command of the core succeed', () => {
   const missing = new Set(REGISTRY.commands.keys());
@@ -57,7 +71,8 @@ test('the default swarm plans operations that make every command of the core suc
   const options = { ...OPTIONS, safetySecs: Math.ceil(decisions.at(-1)!.atUs / SECOND) + 1 };
   const checkers = [() => ({ name: 'commands', ...hooks })];
   assert.is(run({ seed: 1, options, decisions }, { ...AKAMU, checkers }).failure, undefined);
-  assert.is(run(TOTAL_LOSS, { ...AKAMU, checkers }).failure, undefined);
+  for (const plan of [TOTAL_LOSS, NEW_HOST])
+    assert.is(run(plan, { ...AKAMU, checkers }).failure, undefined);
   const fix = 'add an operation to its feature in sim/features, and a planner that seeds use';
   assert.equal([...missing], [], `not simulated: ${[...missing].join(', ')}; ${fix}`);
 });

@@ -163,6 +163,10 @@ export class Journal {
     this.held = this.held.filter((each) => each !== held);
   }
 
+  get written(): VersionVector {
+    return this.#file.written;
+  }
+
   get #file(): JournalFile {
     return this.#directory.get(this.#id)!;
   }

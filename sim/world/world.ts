@@ -63,7 +63,7 @@ export interface NodeView {
   /** The text of the file outside the database, which a restore does not rewind. */
   readonly sidecar?: string | undefined;
   /** The journal of the running process, if it keeps one. */
-  readonly journal?: Pick<Journal, 'held' | 'isMissing'> | undefined;
+  readonly journal?: Pick<Journal, 'held' | 'isMissing' | 'written'> | undefined;
   readonly secret?: ClusterSecret;
   /** The node's own clocks. */
   now(): Now;

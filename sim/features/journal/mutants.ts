@@ -1,5 +1,6 @@
 // Mutants of the journal's replay.
 
+import type { Gap } from '../../../core/features/journal/lost-periods.ts';
 import { type Mutant, type Mutation, onInput } from '../../check/mutant.ts';
 import { SECOND } from '../../lib/clock.ts';
 import type { Decision, HostChange } from '../../plan/plan.ts';
@@ -26,6 +27,13 @@ const SCRIPTED = {
 /** Values of `pick`: see sim/features/operators/accounts.ts. */
 const NEW_TOKEN = 1;
 const FIRST_TOKEN = 3;
+const ORDER: Decision = {
+  kind: 'client',
+  atUs: 5 * SECOND,
+  client: 0,
+  operation: 'certificate',
+  with: {},
+};
 
 export const MUTANTS: readonly Mutant[] = [
   {
@@ -86,7 +94,33 @@ export const MUTANTS: readonly Mutant[] = [
       return { ...input, command: { ...input.command, kind: 'apply-entries' } };
     }),
   },
+  {
+    name: 'counts a gap as filled without its writes',
+    what: 'a revocation by name misses a lost certificate, and does not say so',
+    violates: 'a lost period is reported exactly while data is missing',
+    seeds: 1,
+    options: { nodes: 1, clients: 2, journal: 1, safetySecs: 40 },
+    script: [ORDER, restore('renamed')],
+    build: withGapWrites(new Map()),
+  },
+  {
+    name: 'stores a gap that peers have filled',
+    what: 'a cluster that has lost nothing warns at each revocation by name',
+    violates: 'a lost period is reported exactly while data is missing',
+    seeds: 1,
+    options: { nodes: 2, clients: 2, journal: 1, safetySecs: 40 },
+    script: [ORDER, restore('renamed')],
+    build: withGapWrites(undefined),
+  },
 ];
+
+function withGapWrites(writes: Gap['writes']): Mutation {
+  return onInput((input) => {
+    if (input.kind !== 'command' || input.command.kind !== 'note-lost-periods') return input;
+    const gaps = input.command.gaps.map((gap) => ({ ...gap, writes }));
+    return { ...input, command: { ...input.command, gaps } };
+  });
+}
 
 function act(atSecs: number, operation: string, pick: number): Decision {
   return { kind: 'operator', atUs: atSecs * SECOND, node: 0, operation, with: { pick } };

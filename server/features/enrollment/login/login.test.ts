@@ -464,8 +464,8 @@ test('operators see a person, who can return after a lost laptop but not after l
     assert.match(output, 'person');
     assert.not.match(output, /\bEST\b|workload/);
   }
-  assert.match(outputs[3]!, /Only if they have left/);
-  assert.not.match(outputs[3]!, 'lock one out');
+  assert.match(outputs[3]!, /unless the provider stops them/);
+  assert.not.match(outputs[3]!, 'deactivate');
   assert.match(await akamu(node, 'audit', 'list'), 'logged in as jane');
   await audited(node, 'is deactivated', JANE.email);
 });

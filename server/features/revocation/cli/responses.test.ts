@@ -32,6 +32,15 @@ function recalls(state: object) {
   return { 'GET /recalls': pageOf({ id: 'r', ...counts, ...state }) };
 }
 
+/** The first search has only the certificate with the address. */
+function sharingAccount(more: object) {
+  const search = ({ state, account }: { state?: string; account?: string }) => {
+    const item = { ...ITEM, account: 'x', ...more };
+    return state === 'untrusted' ? pageOf() : pageOf(account ? { ...item, serial: '0b' } : item);
+  };
+  return { 'GET /certs': search };
+}
+
 const DEFAULTS = {
   ...finding(1),
   'GET /ca': pageOf({ id: 'a' }),
@@ -39,6 +48,19 @@ const DEFAULTS = {
   'POST /revoke-serial': WITHOUT_CERTIFICATE,
   'POST /recalls/r': ({ serials }: { serials: string[] }) => ({ current: serials.length }),
 };
+
+for (const [holder, more] of Object.entries({
+  'an operator or an ACME client': {},
+  'a workload': { enrollment: 'est-token', workload: { issuer: 'i', subject: 's' } },
+})) {
+  testCases(test, DEFAULTS, {
+    [`an address of ${holder} selects nothing else of its account`]: [
+      'cert revoke --exact-name a@example.com --yes',
+      sharingAccount(more),
+      { posts: [{ serial: '0a', reason: 0 }] },
+    ],
+  });
+}
 
 for (const line of ['cert revoke --ca a', 'recall start --ca a --as r']) {
   const yes = `${line} --yes`;
@@ -55,7 +77,9 @@ for (const line of ['cert revoke --ca a', 'recall start --ca a --as r']) {
     [`${line} warns of people only if it cannot notify them`]: [
       yes,
       finding(1, { enrollment: 'e', person: 'p' }),
-      line.startsWith('recall') ? { has: /people hold 1/ } : { hasNot: /hold 1/ },
+      line.startsWith('recall')
+        ? { has: /people hold 1.* provider/, hasNot: /deactivate/ }
+        : { hasNot: /hold 1/ },
     ],
     [`${line} warns of devices`]: [yes, finding(2, { enrollment: 'e' }), { has: /devices hold 2/ }],
   });

@@ -1,0 +1,104 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { vectorOf } from '../../crdt/replica.ts';
+import { DAY_MS } from '../../lib/time.ts';
+import { Cluster } from '../../testing/cluster.ts';
+import { Rig } from '../../testing/rig.ts';
+import { createKey } from '../acme/testing/eab-key.ts';
+import { type Gap, type Gaps, LOST_PERIOD } from './lost-periods.ts';
+import { run } from './testing/rehearsal.ts';
+
+const LOST_WRITES = new Map([['lost.1', 7]]);
+
+function gapOf({ now }: Rig, writes?: Gap['writes']): Gap {
+  return { id: 'gap', fromMs: now.wallMs - DAY_MS, toMs: now.wallMs - 60_000, writes };
+}
+
+function note(rig: Rig, input: Partial<Gaps> = {}): readonly { expiresMs: number }[] {
+  const nothing = { gaps: [], syncAgesMs: [], isTentative: false };
+  return run(rig, { kind: 'note-lost-periods', ...nothing, ...input })['periods'];
+}
+
+function storedPeriods({ database }: Rig): number {
+  return [...database.values()].filter(({ kind, fields }) => {
+    return kind === LOST_PERIOD.name && 'period' in fields;
+  }).length;
+}
+
+test('a period is reported after its gap is accepted, until the longest lifetime has passed', () => {
+  const rig = new Rig();
+  const gap = gapOf(rig, LOST_WRITES);
+  const expiresMs = gap.toMs + rig.policy.cas[0].validityMs;
+  const periods = [{ fromMs: gap.fromMs, toMs: gap.toMs, expiresMs }];
+  assert.equal(note(rig, { gaps: [gap] }), periods);
+  const { database, metadata } = rig;
+  assert.equal(note(new Rig({ database, metadata, wallMs: expiresMs - 1_000 })), periods);
+  assert.equal(note(new Rig({ database, metadata, wallMs: expiresMs + 1_000 })), []);
+});
+
+test('every node reports a period', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const [a, b] = [...cluster.rigs.values()] as [Rig, Rig];
+  const periods = note(a, { gaps: [gapOf(a)] });
+  cluster.run(3);
+  assert.is(periods.length, 1);
+  assert.equal(note(b), periods);
+});
+
+test('a period ends once a peer supplies its writes, and is then not stored', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const [a, b] = [...cluster.rigs.values()] as [Rig, Rig];
+  cluster.split(['a'], ['b']);
+  createKey(b, {});
+  const gap = gapOf(a, vectorOf(b.node.context.replica));
+  assert.is(note(a, { gaps: [gap] }).length, 1);
+  cluster.split(['a', 'b']);
+  cluster.run(10);
+  assert.equal(note(a, { gaps: [{ ...gap, id: 'later' }] }), []);
+  assert.equal(note(b), []);
+  assert.is(storedPeriods(a), 1);
+});
+
+test('only a sync from before the restore fills a gap whose writes are unknown', () => {
+  const rig = new Rig();
+  const gaps = [gapOf(rig)];
+  assert.is(note(rig, { gaps, syncAgesMs: [59_000] }).length, 1);
+  assert.equal(note(rig, { gaps, syncAgesMs: [59_000, 61_000] }), []);
+  assert.equal(note(rig, { gaps }), [], 'the gap must stay filled when that peer restarts');
+});
+
+test('a gap that a peer fills at once is never stored', () => {
+  const rig = new Rig();
+  assert.equal(note(rig, { gaps: [gapOf(rig)], syncAgesMs: [DAY_MS] }), []);
+  assert.is(storedPeriods(rig), 0);
+});
+
+test('an earlier sync does not make up for writes that are known to be missing', () => {
+  const rig = new Rig();
+  assert.is(note(rig, { gaps: [gapOf(rig, LOST_WRITES)], syncAgesMs: [DAY_MS] }).length, 1);
+});
+
+test('a tentative gap, or one before the initial sync, is reported but not stored', () => {
+  const rig = new Rig();
+  assert.is(note(rig, { gaps: [gapOf(rig)], isTentative: true }).length, 1);
+  const syncing = Cluster.unacquainted(['a', 'b']).rigs.get('a')!;
+  assert.is(note(syncing, { gaps: [gapOf(syncing)] }).length, 1);
+  assert.equal([rig, syncing].map(storedPeriods), [0, 0]);
+});
+
+test('a gap with very many origins is stored too', () => {
+  const rig = new Rig();
+  const writes = new Map(Array.from({ length: 5_000 }, (_, at) => [`lost.${at + 1}`, 1]));
+  note(rig, { gaps: [gapOf(rig, writes)] });
+  assert.is(note(rig).length, 1);
+});
+
+test('the age of a sync counts from the first one of this process', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const ageMs = () => run(cluster.rigs.get('a')!, { kind: 'sync-ages' })['ages'].b;
+  const beforeMs = ageMs();
+  cluster.run(5);
+  assert.ok(ageMs() >= beforeMs + 5_000);
+});
+
+test.run();
