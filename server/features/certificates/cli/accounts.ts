@@ -3,7 +3,7 @@
 
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, printableData, shellWord } from '../../../../io/printable.ts';
-import { callRoute } from '../../../cli/admin-client.ts';
+import { callRoute, ignoring } from '../../../cli/admin-client.ts';
 import {
   type Context,
   EXIT,
@@ -198,20 +198,20 @@ function plainContact(contact: string): string {
 export async function deactivateAccount(values: OptionValues, context: Context): Promise<ExitCode> {
   const server = await findServer(values, context);
   const input = { account: textOption(values, 'ID')! };
-  const shown = printableData(
-    await callRoute(server, 'GET /admin/accounts/{account}', input, 'id'),
-  );
-  const holderName = holderText(shown) || 'an ACME client without a contact';
-  if (context.prompt !== undefined && shown.state === 'valid') {
+  // The deactivation has the better error for an unknown ID.
+  const lookup = callRoute(server, 'GET /admin/accounts/{account}', input, 'id');
+  const shown = printableData(await lookup.catch(ignoring(400, 404)));
+  const name = shown && holderText(shown);
+  if (context.prompt !== undefined) {
     const problem = 'this person could never log in again';
-    if (shown.person) warn(context, { problem, fix: 'disable them at their provider instead' });
-    const question = `Permanently deactivate the account of ${holderName}? Type yes to confirm: `;
+    if (shown?.person) warn(context, { problem, fix: 'disable them at their provider instead' });
+    const question = `Permanently deactivate the account of ${name || 'an unnamed holder'}? Type yes to confirm: `;
     if (!(await confirm(values, context, question, 'nothing was deactivated'))) return EXIT.failure;
   }
   const route = 'POST /admin/accounts/{account}/deactivate';
   const response = await callRoute(server, route, input, 'account');
   report(values, context, response, ({ account, status, changed, ...holder }) => {
-    const result = `account ${account} is ${status}${alreadySuffix(changed)}holder: ${holderName}\n`;
+    const result = `account ${account}${name ? ` of ${name}` : ''} is ${status}${alreadySuffix(changed)}`;
     const effect = accessLines(holder).join('\n');
     if (effect === '') return result;
     const revoke = `akamu cert revoke --account ${shellWord(account)}`;

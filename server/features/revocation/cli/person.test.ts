@@ -21,7 +21,7 @@ async function start(): Promise<FileNode> {
 
 /** Returns the serial number. */
 async function logInAs(node: FileNode, sub: string, user: string): Promise<string> {
-  provider.faults = { claims: { ...JANE, sub, email: `${user}@example.com` } };
+  provider.faults = { claims: { ...JANE, sub, email: `${user}@example.com` }, userInfo: { sub } };
   return unpack(await logIn(node)).leaf.serialNumber.toLowerCase();
 }
 
