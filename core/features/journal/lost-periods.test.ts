@@ -4,7 +4,6 @@ import { vectorOf } from '../../crdt/replica.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { Rig } from '../../testing/rig.ts';
-import { createKey } from '../acme/testing/eab-key.ts';
 import { type Gap, type Gaps, LOST_PERIOD } from './lost-periods.ts';
 import { run } from './testing/rehearsal.ts';
 
@@ -49,10 +48,10 @@ test('a period ends once a peer supplies its writes, and is then not stored', ()
   const cluster = new Cluster(['a', 'b']);
   const [a, b] = [...cluster.rigs.values()] as [Rig, Rig];
   cluster.split(['a'], ['b']);
-  createKey(b, {});
+  note(b, { gaps: [{ ...gapOf(b), id: 'any write' }], syncAgesMs: [DAY_MS] });
   const gap = gapOf(a, vectorOf(b.node.context.replica));
   assert.is(note(a, { gaps: [gap] }).length, 1);
-  cluster.split(['a', 'b']);
+  cluster.heal();
   cluster.run(10);
   assert.equal(note(a, { gaps: [{ ...gap, id: 'later' }] }), []);
   assert.equal(note(b), []);

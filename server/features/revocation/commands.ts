@@ -38,8 +38,9 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
       'With a filter, lists the matches and asks for confirmation; in scripts, pass --yes.',
       'Certificates that are already revoked are skipped, so you can rerun it after a failure.',
       '',
-      'Use --exact-name NAME for a person or a host. The command fails if a filter matches',
-      'no stored certificate at all, not even a revoked or an expired one.',
+      'Use --exact-name NAME for a person or a host. An address also selects what its person',
+      'has under other addresses. The command fails if a filter matches no stored certificate at',
+      'all, not even a revoked or an expired one.',
     ],
     argument: { ...SERIAL, isOptional: true },
     options: [

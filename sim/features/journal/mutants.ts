@@ -32,7 +32,7 @@ const ORDER: Decision = {
   atUs: 5 * SECOND,
   client: 0,
   operation: 'certificate',
-  with: {},
+  with: { identifiers: [{ type: 'dns', value: 'a.example' }] },
 };
 
 export const MUTANTS: readonly Mutant[] = [
