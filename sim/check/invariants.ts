@@ -305,8 +305,10 @@ export const SYMPTOMS = {
     'An operator who is disabled or logged out would still have access to {node}.',
   'nothing withdrawn comes back':
     'After a restore, {node} would honour {record} again, although it was revoked or replaced.',
-  'a lost period is reported exactly while data is missing':
-    'A revocation by name on {node} would miss a certificate without a warning, or warn needlessly.',
+  'a lost certificate is reported':
+    'A revocation by name on {node} would miss {record} without a warning.',
+  'a filled gap is not stored':
+    'A revocation by name on {node} would warn, although nothing was lost.',
   'only this cluster withdraws':
     '{node} would revoke or remove {record}, although no client or operator asked for that.',
   'a replay never grants access':

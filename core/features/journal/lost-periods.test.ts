@@ -48,7 +48,7 @@ test('a period ends once a peer supplies its writes, and is then not stored', ()
   const cluster = new Cluster(['a', 'b']);
   const [a, b] = [...cluster.rigs.values()] as [Rig, Rig];
   cluster.split(['a'], ['b']);
-  note(b, { gaps: [{ ...gapOf(b), id: 'any write' }], syncAgesMs: [DAY_MS] });
+  note(b, { gaps: [{ ...gapOf(b), id: 'other' }], syncAgesMs: [DAY_MS] });
   const gap = gapOf(a, vectorOf(b.node.context.replica));
   assert.is(note(a, { gaps: [gap] }).length, 1);
   cluster.heal();

@@ -78,7 +78,9 @@ const WHAT_RETURNS =
   'withdrawals since the backup are undone, such as revoked certificates and CA keys, replaced ' +
   'tokens, EAB keys, deactivated accounts and removed nodes';
 const IMPORT_CRL = {
-  fix: "before you start the node, copy every CA's newest CRL from a server that fetches it, because its next fetch overwrites it. Once the node runs, import each copy with",
+  fix:
+    "before you start the node, copy every CA's newest CRL from a server that fetches it, " +
+    'because its next fetch overwrites it. Once the node runs, import each copy with',
   command: 'akamu cert import FILE',
 };
 const PEERS_HAVE_DATA =

@@ -70,8 +70,9 @@ function workloadAccess(workload: WorkloadAccess): readonly string[] {
   const state = canEnroll
     ? `The workload can still enroll again with any token that [tokens.${profile}] accepts.`
     : `The workload cannot enroll with the profile "${profile}" while this node has no [tokens.${profile}] for its issuer.`;
+  const deactivate = `akamu account deactivate ${shellWord(account)}`;
   const own = isActive
-    ? `${state} If it is a person, disable them at the issuer. To bar a machine's subject "${subject}" permanently, run: akamu account deactivate ${shellWord(account)}`
+    ? `${state} Disable a person at the issuer. To bar a machine's subject "${subject}" permanently, run: ${deactivate}`
     : `The subject "${subject}" can never enroll with the profile "${profile}" again.`;
   const others = profiles.map((name) =>
     name === profile

@@ -143,11 +143,7 @@ test("no peer's acceptance covers another CA's journal, or a volume that may be 
   for (const hasOwnVolume of [false, true]) {
     const { tracker, setAside, files } = await trackerOf({}, hasOwnVolume);
     for (const suffix of ['1.foreign', '1.missing']) setAside(suffix);
-    await tracker.settleWith({
-      periods: [{ fromMs: 0, toMs: Date.now() }],
-      accepted: [],
-      syncAges: {},
-    });
+    await tracker.settleWith({ periods: [{ fromMs: 0, toMs: Date.now() }], accepted: [] });
     assert.equal(files(), ['journal.1.foreign', ...(hasOwnVolume ? ['journal.1.missing'] : [])]);
   }
 });
@@ -157,6 +153,7 @@ test('peers hear of a loss only once it is accepted, and of no period while the 
   assert.equal(await tracker.peerReport('stopped'), {
     periods: [{ fromMs: 0, toMs: 0 }],
     accepted: [],
+    syncAges: {},
   });
   await tracker.accept();
   const { periods, accepted } = await tracker.peerReport('stopped');

@@ -97,7 +97,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'counts a gap as filled without its writes',
     what: 'a revocation by name misses a lost certificate, and does not say so',
-    violates: 'a lost period is reported exactly while data is missing',
+    violates: 'a lost certificate is reported',
     seeds: 1,
     options: { nodes: 1, clients: 2, journal: 1, safetySecs: 40 },
     script: [ORDER, restore('renamed')],
@@ -106,9 +106,9 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'stores a gap that peers have filled',
     what: 'a cluster that has lost nothing warns at each revocation by name',
-    violates: 'a lost period is reported exactly while data is missing',
+    violates: 'a filled gap is not stored',
     seeds: 1,
-    options: { nodes: 2, clients: 2, journal: 1, safetySecs: 40 },
+    options: { nodes: 2, clients: 2, journal: 1, safetySecs: 40, ownershipTtlSecs: 10 },
     script: [ORDER, restore('renamed')],
     build: withGapWrites(undefined),
   },

@@ -67,8 +67,9 @@ export async function warnOfLostPeriods(server: AdminServer, context: Context) {
   const { lostPeriods } = await callRoute(server, 'GET /admin/certs', { limit: 1 }, 'items');
   for (const { fromMs, toMs, expiresMs } of lostPeriods ?? []) {
     const start = fromMs === 0 ? 'before' : `between ${formatSecond(fromMs)} and`;
+    const lost = `certificates that were issued ${start} ${formatSecond(toMs)}`;
     warn(context, {
-      problem: `this result may be incomplete: a restore may have lost certificates that were issued ${start} ${formatSecond(toMs)}, and can be valid until ${formatSecond(expiresMs)}`,
+      problem: `this result may be incomplete: a restore may have lost ${lost}, and can be valid until ${formatSecond(expiresMs)}`,
       fix: "an administrator can replace and revoke the intermediate, or find such a certificate's serial number in a server's log, and run",
       command: 'akamu revoke SERIAL --without-certificate --ca ID',
     });

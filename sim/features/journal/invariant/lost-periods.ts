@@ -4,8 +4,6 @@
 // Misses: certificates of a journal that is missing or held, and the reports of other nodes.
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
-import { vectorOf } from '../../../../core/crdt/replica.ts';
-import { covers } from '../../../../core/crdt/version-vector.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import { LOST_PERIOD } from '../../../../core/features/journal/lost-periods.ts';
 import { type Checker, on } from '../../../check/checker.ts';
@@ -13,7 +11,8 @@ import { nodeFinding, recordFinding, seenSeq } from '../../../check/explanation.
 import { bodyOf } from '../../../check/response-body.ts';
 import { perWrite } from '../../../check/writes.ts';
 
-const INVARIANT = 'a lost period is reported exactly while data is missing';
+const REPORTED = 'a lost certificate is reported';
+const NOT_STORED = 'a filled gap is not stored';
 
 export function lostPeriods(): Checker {
   /** By node, the first version of each certificate that it has stored. */
@@ -30,22 +29,21 @@ export function lostPeriods(): Checker {
     reply: ({ input, response, before, after }, { now }) => {
       if (input.kind !== 'command' || response.status !== 200) return undefined;
       if (input.command.kind !== 'note-lost-periods') return undefined;
-      const { journal, disk, node: running } = world.nodes[node]!;
+      const { journal, disk } = world.nodes[node]!;
       if (journal === undefined || journal.isMissing) return undefined;
       world.judged();
       const key = { kind: LOST_PERIOD.name, id: input.command.gaps[0]!.id };
       const hasAll = [...journal.written].every(([origin, seq]) => seenSeq(disk, origin) >= seq);
       if (hasAll && after(key) && !before(key))
-        return nodeFinding(world, INVARIANT, node, 'stores a period that its peers have filled');
+        return nodeFinding(world, NOT_STORED, node, 'stores a period that its peers have filled');
       if ((bodyOf(response)['periods'] as readonly unknown[]).length > 0) return undefined;
-      const vector = vectorOf(running!.context.replica);
       const lost = stored[node]?.values().find((record) => {
         const isValid = certificateSpec(record).notAfterMs > now.wallMs;
-        return isValid && covers(journal.written, record.dot) && !covers(vector, record.dot);
+        const { origin, seq } = record.dot;
+        const wasJournaled = seq <= (journal.written.get(origin) ?? 0);
+        return isValid && wasJournaled && seenSeq(disk, origin) < seq && !after(record);
       });
-      return (
-        lost && recordFinding(world, INVARIANT, node, lost, 'has lost it, and reports nothing')
-      );
+      return lost && recordFinding(world, REPORTED, node, lost, 'has lost it, and reports nothing');
     },
   }));
   return {
