@@ -64,7 +64,8 @@ export async function previewSelection(
 
 /** Warns of the periods whose certificates a restore may have lost, and returns them. */
 export async function warnOfLostPeriods(server: AdminServer, context: Context) {
-  const { lostPeriods } = await callRoute(server, 'GET /admin/certs', { limit: 1 }, 'items');
+  // Every search has them, and one that matches nothing is the fastest.
+  const { lostPeriods } = await callRoute(server, 'GET /admin/certs', { key: 'none' }, 'items');
   for (const { fromMs, toMs, expiresMs } of lostPeriods ?? []) {
     const start = fromMs === 0 ? 'before' : `between ${formatSecond(fromMs)} and`;
     const lost = `certificates that were issued ${start} ${formatSecond(toMs)}`;
