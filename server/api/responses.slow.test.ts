@@ -391,6 +391,7 @@ test('the tests above called every route and saw every schema', () => {
     'HeldJournal',
     'LocalCaKey',
     'LogCosigner',
+    'LostPeriod',
     'OtherKey',
     'Unlisted',
   ]);
