@@ -174,11 +174,11 @@ function readEntries(json: readonly unknown[], min: 0 | 1): readonly Difference[
   return json as readonly Difference[];
 }
 
-/** True for `<node id>.<incarnation>`. */
 export function isVectorJson(json: unknown): json is Json {
   return vectorFromJson(json) !== undefined;
 }
 
+/** True for `<node id>.<incarnation>`. */
 export function isOrigin(json: unknown): json is Origin {
   return typeof json === 'string' && ORIGIN.test(json);
 }

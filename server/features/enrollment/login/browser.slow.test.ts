@@ -73,7 +73,7 @@ async function play(company: Company, browser: Chromium): Promise<void> {
   assert.is(await browser.run(STATUS), 400);
   await untilCount(3, 'a reload must issue nothing');
 
-  // O'Brien leaves.
+  // O'Brien's account is deactivated.
   const leaver = await accountOf('obrien');
   await akamu('account', 'deactivate', leaver);
   await akamu('cert', 'revoke', '--account', leaver, '--yes');
@@ -81,8 +81,7 @@ async function play(company: Company, browser: Chromium): Promise<void> {
   for (const other of [sam, jane]) await admits(company, other, other.name);
 
   // Jane loses her laptop.
-  const owner = await accountOf('jane');
-  await akamu('cert', 'revoke', '--account', owner, '--reason', 'keyCompromise', '--yes');
+  await akamu('cert', 'revoke', '--exact-name', jane.name, '--reason', 'keyCompromise', '--yes');
   await refuses(company, jane, jane.serial);
   await admits(company, sam, sam.name);
 
