@@ -32,12 +32,6 @@ const context: Context = {
   findNode: async (invocation) => {
     return (await import('./features/installation/find-node.ts')).findNode(invocation);
   },
-  planServiceAccess: async (loaded) => {
-    return (await import('./features/installation/service-access.ts')).planServiceAccess(loaded);
-  },
-  tryAsService: async (loaded, args) => {
-    return (await import('./features/installation/service-access.ts')).tryAsService(loaded, args);
-  },
   schema: async () => (await import('./config/schema.ts')).loadSchema(FEATURES),
   serve: async (...start) => {
     const signals = listenForSignals();

@@ -20,7 +20,7 @@ const ROOT_PASSWORD: Option = {
   isKeyPassword: true,
   doc: 'File with the password of the root key. Default: key_password_file, or a prompt.',
 };
-const PASSWORD: Option = {
+export const PASSWORD: Option = {
   name: 'password-file',
   value: 'FILE',
   isKeyPassword: true,
@@ -286,49 +286,5 @@ export const CA_COMMANDS: readonly Command[] = [
       YES,
     ],
     run: lazy(async () => (await import('./cli/root-crl.ts')).renewRootCrl),
-  },
-  {
-    words: ['ca', 'encrypt'],
-    summary: "Encrypt this node's CA key files.",
-    details: [
-      'Encrypts the intermediate key, the root key if it is here, and the cluster secret with the',
-      'password in key_password_file. Set that first, and restart the node afterwards.',
-    ],
-    options: [
-      SERVER_CONFIG,
-      CA_OPTION,
-      {
-        name: 'old-password-file',
-        value: 'FILE',
-        isKeyPassword: true,
-        doc: 'To change the password: the file with the previous one.',
-      },
-      DRY_RUN,
-      JSON_OPTION,
-    ],
-    run: lazy(async () => (await import('./cli/keys.ts')).encryptKeys),
-  },
-  {
-    words: ['ca', 'token'],
-    summary: 'Set up an existing CA key in a PKCS#11 token.',
-    details: [
-      'Set key_file to a pkcs11: URI first. A new CA needs no such step: `akamu ca create`, or',
-      '`akamu ca csr`, generates its key in the token.',
-    ],
-    options: [
-      SERVER_CONFIG,
-      CA_OPTION,
-      { name: 'import', value: 'FILE', doc: 'Copy the key in FILE into the token.' },
-      PASSWORD,
-      {
-        name: 'adopt',
-        doc: 'Use a key that is already in the token, and that Akamu has never used as a file.',
-      },
-      { name: 'new-ca', doc: 'Like --adopt, and also create the certificates of a new CA.' },
-      { name: 'next', doc: 'Set up the last key of next_key_files instead of key_file.' },
-      { name: 'root', doc: 'Set up the key of root_key_file instead of key_file.' },
-      DRY_RUN,
-    ],
-    run: lazy(async () => (await import('./cli/keys.ts')).prepareToken),
   },
 ];

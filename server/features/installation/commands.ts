@@ -2,6 +2,7 @@
 
 import { type Command, lazy } from '../../cli/command.ts';
 import {
+  DRY_RUN,
   FORCE,
   JSON_OPTION,
   LOCAL_OPTIONS,
@@ -10,7 +11,7 @@ import {
   SERVER_OPTIONS,
   YES,
 } from '../../cli/options.ts';
-import { CA_OPTION } from '../ca/commands.ts';
+import { CA_OPTION, PASSWORD } from '../ca/commands.ts';
 import { addressOption } from '../cluster/commands.ts';
 
 export const INSTALLATION_COMMANDS: readonly Command[] = [
@@ -97,6 +98,50 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     ],
     options: [SERVER_CONFIG, CA_OPTION],
     run: lazy(async () => (await import('./create-ca.ts')).createCaCommand),
+  },
+  {
+    words: ['ca', 'encrypt'],
+    summary: "Encrypt this node's CA key files.",
+    details: [
+      'Encrypts the intermediate key, the root key if it is here, and the cluster secret with the',
+      'password in key_password_file. Set that first, and restart the node afterwards.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      {
+        name: 'old-password-file',
+        value: 'FILE',
+        isKeyPassword: true,
+        doc: 'To change the password: the file with the previous one.',
+      },
+      DRY_RUN,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./ca-keys.ts')).encryptKeys),
+  },
+  {
+    words: ['ca', 'token'],
+    summary: 'Set up an existing CA key in a PKCS#11 token.',
+    details: [
+      'Set key_file to a pkcs11: URI first. A new CA needs no such step: `akamu ca create`, or',
+      '`akamu ca csr`, generates its key in the token.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      { name: 'import', value: 'FILE', doc: 'Copy the key in FILE into the token.' },
+      PASSWORD,
+      {
+        name: 'adopt',
+        doc: 'Use a key that is already in the token, and that Akamu has never used as a file.',
+      },
+      { name: 'new-ca', doc: 'Like --adopt, and also create the certificates of a new CA.' },
+      { name: 'next', doc: 'Set up the last key of next_key_files instead of key_file.' },
+      { name: 'root', doc: 'Set up the key of root_key_file instead of key_file.' },
+      DRY_RUN,
+    ],
+    run: lazy(async () => (await import('./ca-keys.ts')).prepareToken),
   },
   {
     words: ['service', 'install'],

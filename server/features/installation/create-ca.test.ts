@@ -136,6 +136,18 @@ test('nor does one of which only the cluster secret is left, until that is moved
   await create(node);
 });
 
+test('nor does `ca token --new-ca` give a second root to a CA whose files are lost', async () => {
+  const node = await (await singleNode()).start();
+  await node.stop();
+  for (const name of ['key', 'cert', 'root', 'root-key']) rmSync(`data/ca/${name}.pem`);
+  const uri = 'pkcs11:token=akamu;object=issuing?module-path=/never-loaded.so';
+  node.edit((text) => text.replace(/^key_file = .*$/m, `key_file = "${uri}"`));
+  const error = async () => (await node.run('ca', 'token', '--new-ca')).err;
+  assert.match(await error(), 'already knows this CA');
+  rmSync('data/akamu.db');
+  assert.match(await error(), /the cluster secret .* shows that/);
+});
+
 test('a database that cannot be read stops the command', async () => {
   const node = await singleNode();
   put({ 'data/akamu.db': 'not a database, although it is long enough to have its header' });

@@ -19,7 +19,6 @@ import { type AuthorityConfig, CaError, caPaths } from '../ca/authority/config.t
 import { createCa } from '../ca/authority/files/create.ts';
 import { requireUnused } from '../ca/authority/files/database-match.ts';
 import { loadIfPresent } from '../ca/authority/files/open.ts';
-import { approveWithAccess } from '../ca/cli/keys.ts';
 import { selectCa } from '../ca/cli/session.ts';
 import {
   existsElsewhere,
@@ -34,7 +33,7 @@ import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { peek, peekCaDatabase } from '../ca/stored.ts';
 import { findCertificates } from '../certificates/queries/certificates.ts';
 import { findRunningNodes, NO_NODE_ID } from '../cluster/running-nodes.ts';
-import { requireServicePassword } from './service-access.ts';
+import { approveWithAccess, requireServicePassword, tryAsService } from './service-access.ts';
 
 type Metadata = ReadonlyMap<string, string>;
 
@@ -65,12 +64,12 @@ export async function createCaCommand(values: OptionValues, context: Context): P
   const root = existsSync(paths.rootCert) ? 'under its existing root' : 'with a new root';
   await approveWithAccess(command, []);
   // The service's user may be the only one who can reach the token or the database.
-  const failure = await context.tryAsService?.(loaded, ['ca', 'create', '--ca', ca.id]);
+  const failure = tryAsService(loaded, ['ca', 'create', '--ca', ca.id]);
   if (failure !== undefined)
     throw new CaError(`as the service's user: ${failure.replace(/^.*?error: /, '')}`);
   // Loading completes a creation that was interrupted at its last step.
   if (!existsSync(paths.cert) && loadIfPresent(paths, caContext.nowMs) === undefined) {
-    await refuseLost(loaded.config, ca, await refuseKnown(loaded.config, ca));
+    await requireNewCa(loaded.config, ca);
     createCa(ca, caContext);
   }
   note(context, `created CA "${ca.id}" in ${resolve(paths.cert)}, ${root}`);
@@ -104,8 +103,9 @@ async function refuseKnown(config: Config, ca: AuthorityConfig): Promise<Metadat
   return stored.metadata;
 }
 
-/** Throws CaError if the node has no data that would tell, but something shows that it is not new. */
-async function refuseLost(config: Config, ca: AuthorityConfig, metadata: Metadata): Promise<void> {
+/** Throws CaError if the database knows the CA, or is empty although the node is not new. */
+export async function requireNewCa(config: Config, ca: AuthorityConfig): Promise<void> {
+  const metadata = await refuseKnown(config, ca);
   if (isEstablishedIn(metadata)) return;
   refuseEmptyMember(config, ca, metadata);
   const secret = clusterSecretFile(config);

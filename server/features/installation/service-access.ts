@@ -13,10 +13,13 @@ import {
   passwordFileOf,
 } from '../../../io/pki/signer/password.ts';
 import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
-import type { AccessGrant } from '../../cli/command.ts';
+import { textOption } from '../../cli/command.ts';
+import { requireConfig } from '../../cli/server-command.ts';
 import type { Config } from '../../config/config.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { thisMachine } from '../../host/machine.ts';
+import { approve } from '../ca/cli/plan.ts';
+import type { CaCommand } from '../ca/cli/session.ts';
 import { accessErrors } from './access-check.ts';
 import { InstalledService, runAsService } from './systemd/installed-service.ts';
 import {
@@ -28,6 +31,31 @@ import {
   servicePaths,
   thisSystem,
 } from './systemd/system.ts';
+
+/** A planned change that lets the service read a file. */
+interface AccessGrant {
+  readonly file: string;
+  /** Describes it, in a plan and once it is done. */
+  readonly step: string;
+  readonly apply: () => void;
+}
+
+/** Like `approve`, and then lets an installed service read the password or PIN that it will need. */
+export async function approveWithAccess(
+  command: CaCommand,
+  steps: readonly string[],
+): Promise<boolean> {
+  const { config, values, context } = command;
+  const loaded = requireConfig(config.schema, textOption(values, 'config'), 'none');
+  const grants = planServiceAccess(loaded);
+  const plan = { steps: [...grants.map(({ step }) => step), ...steps] };
+  if (!(await approve(command, plan))) return false;
+  for (const { step, apply } of grants) {
+    apply();
+    context.stderr(`${step}\n`);
+  }
+  return true;
+}
 
 /** What the service, if there is one, needs in order to start. Throws if that would not be enough. */
 export function planServiceAccess(

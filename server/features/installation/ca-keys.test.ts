@@ -5,21 +5,21 @@ import { readFileSync, renameSync, statSync, symlinkSync, writeFileSync } from '
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { SCHEMA } from '../../../../core/modules.ts';
-import { fromPem } from '../../../../io/pki/pem.ts';
-import { keyFileText, loadKeyFile } from '../../../../io/pki/signer/key-file.ts';
-import { useCheapPassphrases } from '../../../../io/testing/cheap-passphrases.ts';
-import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import { runCommand } from '../../../cli/testing/command.ts';
-import { configAt, createCas, enter, filesIn, put } from '../../../cli/testing/node-directory.ts';
-import { openStore } from '../../../node/store.ts';
-import { caPaths } from '../authority/config.ts';
+import { SCHEMA } from '../../../core/modules.ts';
+import { fromPem } from '../../../io/pki/pem.ts';
+import { keyFileText, loadKeyFile } from '../../../io/pki/signer/key-file.ts';
+import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import { configAt, createCas, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
+import { openStore } from '../../node/store.ts';
+import { caPaths } from '../ca/authority/config.ts';
 import {
   firstSecret,
   readSecretFile,
   writeSecretFile,
-} from '../authority/files/cluster-secret-file.ts';
-import { loadIfPresent } from '../authority/files/open.ts';
+} from '../ca/authority/files/cluster-secret-file.ts';
+import { loadIfPresent } from '../ca/authority/files/open.ts';
 
 const home = process.cwd();
 const directory = tempDir();

@@ -3,52 +3,49 @@
 
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { equalBytes } from '../../../../core/lib/bytes.ts';
-import { FileError } from '../../../../io/files/operator-file.ts';
-import { replaceFiles, requireReplaceable } from '../../../../io/files/replace.ts';
-import { OperatorError } from '../../../../io/operator-error.ts';
-import { readCertificates } from '../../../../io/pki/credentials.ts';
-import { keyFileText, loadKeyFile, PasswordError } from '../../../../io/pki/signer/key-file.ts';
-import { keyName, withKeyName } from '../../../../io/pki/signer/key-name.ts';
-import {
-  type KeyAccess,
-  passwordFileOf,
-  SET_PASSWORD,
-} from '../../../../io/pki/signer/password.ts';
+import { equalBytes } from '../../../core/lib/bytes.ts';
+import { FileError } from '../../../io/files/operator-file.ts';
+import { replaceFiles, requireReplaceable } from '../../../io/files/replace.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { readCertificates } from '../../../io/pki/credentials.ts';
+import { keyFileText, loadKeyFile, PasswordError } from '../../../io/pki/signer/key-file.ts';
+import { keyName, withKeyName } from '../../../io/pki/signer/key-name.ts';
+import { type KeyAccess, passwordFileOf, SET_PASSWORD } from '../../../io/pki/signer/password.ts';
 import {
   importTokenKey,
   openTokenKey,
   type TokenKey,
   tokenAt,
-} from '../../../../io/pki/signer/token-key.ts';
-import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
-import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
-import type { CaKey } from '../../../../io/pki/x509/keys.ts';
-import { shellWord } from '../../../../io/printable.ts';
-import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
-import { requireConfig, show } from '../../../cli/server-command.ts';
-import { caPaths } from '../authority/config.ts';
+} from '../../../io/pki/signer/token-key.ts';
+import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import type { Certificate } from '../../../io/pki/x509/certificate.ts';
+import type { CaKey } from '../../../io/pki/x509/keys.ts';
+import { shellWord } from '../../../io/printable.ts';
+import { type Context, type OptionValues, textOption, UsageError } from '../../cli/command.ts';
+import { requireConfig, show } from '../../cli/server-command.ts';
+import { caPaths } from '../ca/authority/config.ts';
 import {
   firstSecret,
   readSecretFile,
   writeSecretFile,
-} from '../authority/files/cluster-secret-file.ts';
-import { createCa } from '../authority/files/create.ts';
+} from '../ca/authority/files/cluster-secret-file.ts';
+import { createCa } from '../ca/authority/files/create.ts';
 import {
   parseCertificates as certificatesInPem,
   matchIssuer,
   readCertFile,
-} from '../authority/files/read.ts';
-import { readChainRecords } from '../authority/history/chain-record.ts';
-import { refuseEmptyMember, refuseMarkedCa } from '../existing.ts';
-import { identify } from '../former-ids.ts';
-import { clusterSecretFile } from '../settings/cas.ts';
-import { filesUnder, peekCaDatabase } from '../stored.ts';
-import { decodeMetadata } from '../stored-format.ts';
-import { fetchDatabase } from './inputs.ts';
-import { withKeyPassword } from './key-password.ts';
-import { approve } from './plan.ts';
-import { type CaCommand, selectCa } from './session.ts';
+} from '../ca/authority/files/read.ts';
+import { readChainRecords } from '../ca/authority/history/chain-record.ts';
+import { fetchDatabase } from '../ca/cli/inputs.ts';
+import { withKeyPassword } from '../ca/cli/key-password.ts';
+import { type CaCommand, selectCa } from '../ca/cli/session.ts';
+import { refuseMarkedCa } from '../ca/existing.ts';
+import { identify } from '../ca/former-ids.ts';
+import { clusterSecretFile } from '../ca/settings/cas.ts';
+import { filesUnder, peekCaDatabase } from '../ca/stored.ts';
+import { decodeMetadata } from '../ca/stored-format.ts';
+import { requireNewCa } from './create-ca.ts';
+import { approveWithAccess, tryAsService } from './service-access.ts';
 
 export async function encryptKeys(values: OptionValues, context: Context): Promise<void> {
   const command = await selectCa(values, context);
@@ -146,42 +143,18 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
   if (!(await approveWithAccess(command, [`copy ${file} to ${keyName(uri)}`]))) return;
   withKeyName(uri, () => copyInto(uri, key));
   context.print(`copied ${file} to ${keyName(uri)}\n`);
-  if (!isRoot) await requireServiceCanUse(command, file);
+  if (!isRoot) requireServiceCanUse(command, file);
   context.stderr(
     `next: ${isRoot ? '' : 'restart this node, then '}copy ${shellWord(file)} to another host;\n` +
       '  run sync on both hosts before you delete the original\n',
   );
 }
 
-/** Like `approve`, and then lets an installed service read the password or PIN that it will need. */
-export async function approveWithAccess(
-  command: CaCommand,
-  steps: readonly string[],
-): Promise<boolean> {
-  const { config, values, context } = command;
-  const loaded = requireConfig(config.schema, textOption(values, 'config'), 'none');
-  const grants = (await context.planServiceAccess?.(loaded)) ?? [];
-  const plan = { steps: [...grants.map(({ step }) => step), ...steps] };
-  if (!(await approve(command, plan))) return false;
-  for (const { step, apply } of grants) {
-    apply();
-    context.stderr(`${step}\n`);
-  }
-  return true;
-}
-
 /** A token may keep the key in files that are private to the user who imported it. */
-async function requireServiceCanUse(command: CaCommand, file: string): Promise<void> {
-  const { config, ca, values, context } = command;
+function requireServiceCanUse({ config, ca, values }: CaCommand, file: string): void {
   const loaded = requireConfig(config.schema, textOption(values, 'config'), 'none');
   const key = ['--ca', ca.id, ...(values.has('next') ? ['--next'] : [])];
-  const failure = await context.tryAsService?.(loaded, [
-    'ca',
-    'token',
-    '--adopt',
-    '--dry-run',
-    ...key,
-  ]);
+  const failure = tryAsService(loaded, ['ca', 'token', '--adopt', '--dry-run', ...key]);
   if (failure === undefined) return;
   throw new OperatorError(
     `the service cannot use the key yet, so keep ${file}. Give its user access to the token ` +
@@ -241,11 +214,8 @@ async function createWithTokenKey(command: CaCommand): Promise<void> {
     });
   }
   refuseMarkedCa(ca);
-  // Adding a CA beside another must not need the database's password, which may be the service's.
-  if (config.gossip?.existingCluster && !config.ca.some(({ certFile }) => existsSync(certFile))) {
-    const loaded = requireConfig(config.schema, textOption(values, 'config'), 'database');
-    refuseEmptyMember(config, ca, (await peekCaDatabase(loaded.config.database)).metadata);
-  }
+  const loaded = requireConfig(config.schema, textOption(values, 'config'), 'database');
+  await requireNewCa(loaded.config, ca);
   const key = await adopt(command, ca.keyFile, `create a CA in ${ca.certFile}`);
   if (key === undefined) return;
   createCa(ca, caContext, key);
