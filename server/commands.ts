@@ -7,9 +7,9 @@ import { builtInCommands } from './cli/commands.ts';
 import type { PreviewCa } from './features/ca/cli/chain-plan.ts';
 import { FEATURES } from './features.ts';
 
-/** The sections of the help, with the first words of their commands. The rest come last. */
+/** The sections of the help, with their commands' names or first words. The rest come last. */
 const GROUPS = Object.entries({
-  'Get started': ['init', 'serve', 'service', 'status'],
+  'Get started': ['init', 'ca create', 'serve', 'service', 'status'],
   'Manage certificates and clients': [
     'cert',
     'revoke',
@@ -38,12 +38,12 @@ export const hostProof: Context['hostProof'] = async (config, request) => {
 };
 
 function rank({ words }: Command): number {
-  const index = ORDER.indexOf(words[0]!);
+  const index = ORDER.findIndex((head) => head === words[0] || head === words.join(' '));
   return index === -1 ? ORDER.length : index;
 }
 
 function withGroup(command: Command): Command {
-  const [group] = GROUPS.find(([, heads]) => heads.includes(command.words[0]!)) ?? [];
+  const [group] = GROUPS.find(([, heads]) => heads.includes(ORDER[rank(command)]!)) ?? [];
   return group === undefined ? command : { ...command, group };
 }
 

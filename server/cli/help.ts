@@ -67,26 +67,23 @@ function overview(
   ];
 }
 
-/** One line for each first word: its summary, or its subcommands if it has several. */
+/** One line for each first word in a group: its summary, or its subcommands if it has several. */
 function byTask(commands: readonly Command[], paint: Paint): readonly Section[] {
-  const lineOf = (head: string): readonly [string, string] => {
-    const [first, second] = commands.filter(({ words }) => words[0] === head);
-    return second === undefined
-      ? [first!.words.join(' '), first!.summary]
-      : [`${head} ...`, nextWords([head], commands).join(', ')];
-  };
-  const width = Math.max(...nextWords([], commands).map((head) => lineOf(head)[0].length));
-  const groups = [...new Set(commands.map(({ group }) => group))].map((title) => {
-    const lines = nextWords(
-      [],
-      commands.filter(({ group }) => group === title),
-    ).map(lineOf);
-    return [
-      paint('title', `${title ?? 'Other'}:`),
-      ...definitions(lines.map(([name, text]) => [name.padEnd(width), text])),
-    ];
+  const groups = [...Map.groupBy(commands, ({ group }) => group)].map(([title, members]) => {
+    const lines = nextWords([], members).map((head): readonly [string, string] => {
+      const [first, second] = members.filter(({ words }) => words[0] === head);
+      return second === undefined
+        ? [first!.words.join(' '), first!.summary]
+        : [`${head} ...`, nextWords([head], commands).join(', ')];
+    });
+    return { title, lines };
   });
-  return [['Akamu is a private ACME certificate authority (RFC 8555).'], ...groups];
+  const width = Math.max(...groups.flatMap(({ lines }) => lines.map(([name]) => name.length)));
+  const sections = groups.map(({ title = 'Other', lines }) => [
+    paint('title', `${title}:`),
+    ...definitions(lines.map(([name, text]) => [name.padEnd(width), text])),
+  ]);
+  return [['Akamu is a private ACME certificate authority (RFC 8555).'], ...sections];
 }
 
 function optionLines(options: readonly Option[]): readonly string[] {

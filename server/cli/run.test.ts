@@ -305,6 +305,11 @@ test('help shows every command and every option, within 80 columns', async () =>
   assert.match((await akamu(['config', '--help'])).out, 'Usage: akamu config COMMAND [OPTIONS]\n');
 });
 
+test('help lists `ca create` among the first steps, and first among the CA commands', async () => {
+  assert.match((await akamu(['--help'])).out, /Get started:\n {2}init .*\n {2}ca create /);
+  assert.match((await akamu(['ca', '--help'])).out, 'Commands:\n  ca create ');
+});
+
 test('the version is that of the build', async () => {
   assert.match(programVersion(), /^\d+\.\d+\.\d+/);
   assert.equal(await akamu(['--version']), { code: 0, out: 'akamu 1.2.3\n', err: '' });
