@@ -43,7 +43,10 @@ test('an invited node whose peer is lost serves once it is told to stop waiting'
   const member = await Member.start({ directory, name: 'a', gossip, waitUntilReady: false });
   const at = { name: 'a', port: member.port, host: member };
   await member.logged(/no KEM key for peer/);
-  assert.match((await akamu(at, 'cluster', 'status')).out, 'akamu node stop-waiting');
+  for (const command of ['cluster status', 'status', 'ready']) {
+    const { out, err } = await akamu(at, ...command.split(' '));
+    assert.match(out + err, 'akamu node stop-waiting', command);
+  }
   assert.match((await akamu(at, 'node', 'stop-waiting')).err, 'the node is still waiting');
   assert.is((await akamu(at, 'node', 'stop-waiting', '--yes')).code, 0);
   await member.ready();
@@ -78,7 +81,7 @@ test('akamu ready prints each detail on a line of its own', async () => {
   try {
     await member.logged(/no KEM key for peer/);
     const { err } = await akamu({ name: 'a', port: member.port }, 'ready');
-    assert.match(err, `first sync with a peer\n  ${peer}: `);
+    assert.match(err, new RegExp(`first sync with a peer; .*\\n  ${peer}: `));
   } finally {
     await member.close();
   }

@@ -78,7 +78,7 @@ export const SHARED_NAME_FIX: NextStep = {
   command: 'akamu reload',
 };
 
-const NO_SOURCE = {
+export const NO_SOURCE_FIX: NextStep = {
   fix: 'start its peers. If they are lost or never had data, run',
   command: 'akamu node stop-waiting',
 };
@@ -153,7 +153,7 @@ function ownState(status: ClusterStatus): NodeState {
   const awaited = hasNoSource ? status.missingPeers?.join(', ') : undefined;
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}${awaited ? ` (${awaited})` : ''}`;
   const cutOffFix = status.isCutOff && { fix: 'start or reconnect a peer' };
-  const next = isolationFix(status) ?? (hasNoSource ? NO_SOURCE : cutOffFix);
+  const next = isolationFix(status) ?? (hasNoSource ? NO_SOURCE_FIX : cutOffFix);
   return {
     ...self,
     text: 'not ready',
