@@ -233,6 +233,19 @@ export const RULES: readonly Rule[] = [
     stages: ['mail'],
   },
   {
+    paths: [
+      'core/features/enrollment/',
+      'server/openid/',
+      'server/features/enrollment/',
+      '.ci/stages/provider',
+      '.ci/lib/provider/',
+      '.ci/lib/host',
+      '.ci/lib/checks',
+      '.ci/lib/wait',
+    ],
+    stages: ['provider'],
+  },
+  {
     paths: ['.ci/lib/host', '.ci/lib/blocks', '.ci/lib/checks', '.ci/lib/wait'],
     stages: ['guide', 'pages', 'vpn', 'renewal', 'verifiers', 'monitoring', 'syslog', 'mail'],
   },
