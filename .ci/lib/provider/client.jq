@@ -1,7 +1,7 @@
 # Turns the default configuration of LemonLDAP::NG into an OpenID Connect provider, with Akamu as a client.
 .portal = "https://auth.example.com/"
+# Self-registration would need more packages.
 | .registerDB = "Null"
-| .oidcServiceMetaDataIssuer = "https://auth.example.com"
 | .issuerDBOpenIDConnectActivation = 1
 | .oidcServicePrivateKeySig = $key
 | .oidcServicePublicKeySig = $public_key
