@@ -39,7 +39,7 @@ async function says(node: AkamuProcess, command: string, expected: RegExp): Prom
     return expected.test(text);
   };
   await until(matches, () => `${command}: ${text}`);
-  assert.not.match(text, WRONG_ADVICE);
+  assert.not.match(text, WRONG_ADVICE, `${command}: ${text}`);
 }
 
 test('an old invitation and an old snapshot are told of their secret, and how to return', async () => {
@@ -82,6 +82,11 @@ test('an old invitation and an old snapshot are told of their secret, and how to
   cpSync(join(a.caDirectory, 'cluster-secret.pem'), join(b.caDirectory, 'cluster-secret.pem'));
   await b.start();
   for (const node of nodes) await says(node, 'cluster status', /2 of 2 nodes reachable/);
+
+  const empty = await create('empty', a);
+  cpSync(join(snapshot, 'ca'), empty.caDirectory, { recursive: true });
+  empty.setPeers([a]).launch();
+  for (const command of ['ready', 'status']) await says(empty, command, OWN);
 
   await says(a, `node remove --force ${new URL(b.adminUrl).host}`, /removed permanently/);
   for (const command of ['ready', 'cluster status']) await says(b, command, /akamu node rejoin/);
