@@ -39,6 +39,13 @@ test('each invalid login is refused with its cause, and without the client secre
       ['remove the scopes', { scopes: ['openid'] }],
       ['client_auth_method', { authMethod: 'client_secret_basic', metadata: BOTH_METHODS }],
       ['signing key', { algorithm: 'HS256' }],
+      [
+        'signing key',
+        {
+          algorithm: 'HS512',
+          metadata: { id_token_signing_alg_values_supported: ['ES256', 'HS512'] },
+        },
+      ],
       ['signing key', { metadata: { id_token_signing_alg_values_supported: ['HS256'] } }],
       ['put your tenant ID', { metadata: { issuer: 'https://other.test/{tenantid}/v2.0' } }],
       [
