@@ -42,6 +42,7 @@ import type { Feature } from './features/feature.ts';
 import { ISSUANCE_LOG } from './features/issuance-log/feature.ts';
 import { JOURNAL } from './features/journal/feature.ts';
 import { NOTIFICATIONS } from './features/notifications/feature.ts';
+import { planReminders } from './features/notifications/reminder-job.ts';
 import { OIDC } from './features/oidc/feature.ts';
 import { planOidc } from './features/oidc/people.ts';
 import { Operator } from './features/operator.ts';
@@ -130,6 +131,7 @@ export const PLANNERS: readonly Planner[] = [
   planDevices,
   planOldCopy,
   planCredentialRaces,
+  planReminders,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];
@@ -156,6 +158,7 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   'an operator command succeeded: revoke-eab',
   'an operator command succeeded: delete-operator',
   'an operator command succeeded: recall',
+  'an operator command succeeded: note-reminder',
   'an identity was certified',
   'a manual certificate was renewed',
   'a device renewed on another node',

@@ -317,6 +317,10 @@ export const SYMPTOMS = {
     '{node} would make a login link or an old bootstrap certificate an administrator again.',
   'a problem is reported once, and again only after it was over':
     'An operator would miss a notification, or get a wrong one.',
+  'a reminder stays due until it is sent':
+    'The holder of {record} would be locked out at its expiry, without a warning.',
+  'a reminder is due only once, for a valid certificate that expires soon':
+    'The holder of {record} would get a needless reminder.',
   'a pruned certificate never comes back':
     'An operator would find {record} back on {node} after it was pruned.',
   'only unrevoked certificates below the watermark are pruned':

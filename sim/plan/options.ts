@@ -83,7 +83,8 @@ export const RUN_OPTIONS = {
     min: 0,
     max: 36_000,
     swarm: [0, 2400],
-    about: 'Runs of the recall and notification jobs, per cluster.',
+    about:
+      'Runs of the recall and notification jobs, per cluster. With people, reminders add a third.',
   },
   manualPerHour: {
     default: 0,

@@ -214,6 +214,7 @@ export const OPERATIONS: {
     'advance-recalls': { pick: PICK },
     'preview-manually': { pick: PICK },
     'due-notices': { pick: PICK },
+    'send-reminders': { pick: PICK },
     'issue-manually': { pick: PICK },
     'issue-identity': { pick: PICK },
     'renew-manually': { of: OF, pick: PICK, revokes: OFF },

@@ -42,6 +42,8 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: Sent
       via
         ? 'logged in as {subject}, and was granted {names}'
         : 'was granted {names} by a token for {subject}',
+    'node: reminder sent': 'reminded {to} that certificate {serial} expires',
+    'node: reminder rejected': 'could not remind {to} that certificate {serial} expires: {detail}',
     'acme: auto-renewal canceled': 'canceled the auto-renewal of order {order}',
   },
   account: {

@@ -11,7 +11,7 @@ import type { Config } from '../../config/config.ts';
 import { type SmtpServer, sendMail } from '../acme/validate/mailer.ts';
 import { sendOnce } from '../audit/syslog.ts';
 import type { TlsFor } from '../own-tls/outbound-tls.ts';
-import { type Message, subjectOf, testMessage, textOf } from './message.ts';
+import { headersOf, type Message, subjectOf, testMessage, textOf } from './message.ts';
 import type { NoticesConfig } from './settings.ts';
 import { postWebhook } from './webhook.ts';
 import { webhookBodies } from './webhook-formats.ts';
@@ -107,12 +107,10 @@ function webhook(config: NoticesConfig, address: string, tls: ClientTls): Channe
 function mail({ mailFrom, mailTo }: NoticesConfig, server: SmtpServer): Channel {
   const send = async (message: Message): Promise<Delivery> => {
     const { response, rejected } = await sendMail(server, {
-      from: { name: 'Akamu', address: mailFrom! },
+      ...headersOf(mailFrom!, message.id),
       to: [...mailTo],
       subject: subjectOf(message),
       text: textOf(message),
-      messageId: `<${message.id}@${mailFrom!.split('@')[1]}>`,
-      headers: { 'Auto-Submitted': 'auto-generated' },
     });
     if (rejected.length === 0) return { ok: true, detail: response };
     return { ok: false, detail: `the mail server rejected ${rejected.join(', ')}; check mail_to` };

@@ -1,4 +1,4 @@
-// Adds alerts, by webhook and by mail to the server.
+// Adds alerts for operators, by webhook and by mail, and reminders for people to the server.
 
 import type { Feature } from '../../feature.ts';
 import { NOTIFICATION_COMMANDS } from './commands.ts';

@@ -22,6 +22,7 @@ import { UNDELIVERED } from './checks.ts';
 import { Deliveries, type FailedDeliveries } from './deliveries.ts';
 import { NotificationHistory } from './history.ts';
 import { type Alert, buildMessage, type Message } from './message.ts';
+import { reminderTask } from './reminders.ts';
 import { WebhookRejection } from './webhook.ts';
 
 export interface NotifierOptions extends Pick<JobContext, 'config' | 'health' | 'log'> {
@@ -50,6 +51,7 @@ export function notificationJobs(context: JobContext): readonly Task[] {
   return [
     { what, isWanted, run: (node: OperatorView) => notifier.notify(node, 'cluster') },
     { what, runsOnEveryNode: true, run: (node: OperatorView) => notifier.notify(node, 'node') },
+    reminderTask(context),
   ];
 }
 

@@ -1,9 +1,15 @@
-// Words notifications as one message. Invariant: untrusted text cannot add lines or headers.
-// Never here: delivery (channels.ts).
+// Words notifications as one message, and reminders as emails. Invariant: untrusted text cannot add
+// lines or headers. Never here: delivery (channels.ts, reminders.ts).
 
 import { hash } from 'node:crypto';
-import { printable } from '../../../io/printable.ts';
+import type { Reminder } from '../../../core/features/notifications/reminders.ts';
+import { domainOf } from '../../../core/lib/names/mail-address.ts';
+import { formatDate, formatSecond, printable } from '../../../io/printable.ts';
+import type { Config } from '../../config/config.ts';
 import type { Severity } from '../../health/check.ts';
+import type { Mail } from '../acme/validate/mailer.ts';
+import { profilesIn } from '../ca/settings/profiles.ts';
+import { loginUrl } from '../enrollment/login/route.ts';
 
 /** A finding as receivers get it. */
 export interface Alert {
@@ -51,4 +57,37 @@ export function textOf({ findings, server }: Message): string {
     return [title, ...lines.map((line) => `  ${line}`)].map((line) => printable(line)).join('\n');
   });
   return `${parts.join('\n\n')}\n\n${server}\n`;
+}
+
+export function reminderMail(config: Config, reminder: Reminder): Mail {
+  const { serial, profile, addresses, notAfterMs } = reminder;
+  const { description } = profilesIn(config).find(({ name }) => name === profile)!.profile;
+  const lines = [
+    `Your certificate expires at ${formatSecond(notAfterMs)}.`,
+    '',
+    `  Purpose: ${description}`,
+    `  Name:    ${addresses.join(', ')}`,
+    `  Serial:  ${serial}`,
+    '',
+    'To get a new one, log in on the device that uses it:',
+    '',
+    loginUrl(config, profile)!,
+    '',
+    'If you have already replaced it on that device, ignore this message.',
+  ];
+  return {
+    ...headersOf(config.notices.mailFrom!, `reminder.${serial}`),
+    to: addresses.map((address) => ({ name: '', address })),
+    subject: printable(`Your certificate expires on ${formatDate(notAfterMs)}: ${description}`),
+    text: lines.map((line) => `${printable(line)}\n`).join(''),
+  };
+}
+
+/** A duplicate has the same `id`, so that mail clients can drop it. */
+export function headersOf(mailFrom: string, id: string): Mail {
+  return {
+    from: { name: 'Akamu', address: mailFrom },
+    messageId: `<${id}@${domainOf(mailFrom)}>`,
+    headers: { 'Auto-Submitted': 'auto-generated' },
+  };
 }

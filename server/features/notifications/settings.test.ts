@@ -4,6 +4,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { readConfig } from '../../testing/config.ts';
+import { peopleSettings } from '../enrollment/testing/person.ts';
+import { settings } from './settings.ts';
 
 test('the URLs of channels can come from a file or an environment variable', () => {
   const file = join(tempDir(), 'smtp');
@@ -18,6 +20,37 @@ notices.smtp_url = { file = '${file}' }`;
     assert.is(read.config.notices.smtpUrl, 'smtp://a:hunter2@h');
   } finally {
     delete process.env['AKAMU_TEST_WEBHOOK'];
+  }
+});
+
+const REMINDERS = `base_url = "https://ca.test"
+${peopleSettings('https://login.test')}remind_days = 15
+[notices]
+smtp_url = "smtp://localhost"
+mail_from = "akamu@ca.test"`;
+
+test('remind_days may be half the lifetime, and needs no mail_to', () => {
+  const read = readConfig(REMINDERS, 'test');
+  assert.ok(read.ok);
+  assert.equal(
+    settings.warnings?.flatMap((check) => check(read.config)),
+    [],
+  );
+});
+
+test('remind_days is refused where reminders could not work', () => {
+  const mistakes = [
+    ['remind_days = 15', 'remind_days = 16', 'more than half'],
+    ['validity_days = 30', 'validity_secs = 86400', 'more than half'],
+    [/smtp_url.*/, '', 'need a mail server'],
+    [/mail_from.*/, '', 'need a mail server'],
+    [/client_secret.*/, '', 'need a login'],
+    [/email:(\.\+|\{email:user\})@/g, 'dns:{sub}.', 'certifies an email address'],
+  ] as const;
+  for (const [right, wrong, message] of mistakes) {
+    const read = readConfig(REMINDERS.replace(right, wrong), 'test');
+    assert.not.ok(read.ok);
+    assert.match(JSON.stringify(read), message);
   }
 });
 

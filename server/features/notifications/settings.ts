@@ -1,8 +1,11 @@
-// The settings of [notices]: email and webhook notifications for operators.
+// The settings of [notices]: email and webhook notifications for operators, and reminders.
 
+import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Config, Settings } from '../../config/config.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
 import { required, type Violation, violation } from '../../config/violation.ts';
+import { lifetimeSecs, profilesIn } from '../ca/settings/profiles.ts';
+import { isForPeople } from '../enrollment/settings.ts';
 
 const WEBHOOK_FORMATS = ['generic', 'slack', 'discord', 'teams', 'alertmanager'] as const;
 export type WebhookFormat = (typeof WEBHOOK_FORMATS)[number];
@@ -49,7 +52,7 @@ const NOTICES = {
     optional: true,
     example: 'smtp://akamu:password@mail.example.com:587',
     doc:
-      'SMTP server for email notifications. "smtps://" uses implicit TLS; "smtp://" uses ' +
+      'SMTP server for notifications and reminders. "smtps://" uses implicit TLS; "smtp://" uses ' +
       'STARTTLS if the server offers it.',
     breaks: 'It must accept email from this host.',
   },
@@ -59,7 +62,7 @@ const NOTICES = {
     format: 'mail-address',
     optional: true,
     example: 'akamu@example.com',
-    doc: 'Sender of email notifications.',
+    doc: 'Sender of email notifications and reminders.',
     breaks: 'Use an address that your mail server accepts.',
   },
   mail_to: {
@@ -95,7 +98,7 @@ declare module '../../config/config.ts' {
 
 export const settings: Settings = {
   groups: [{ order: 70, keys: SECTIONS }],
-  errors: [mailErrors],
+  errors: [mailErrors, reminderErrors],
   warnings: [mailWarnings],
 };
 
@@ -105,8 +108,29 @@ function mailErrors({ notices: { smtpUrl, mailFrom, mailTo } }: Config): readonl
   return required('notices', 'mail_to', 'email notifications', values);
 }
 
-function mailWarnings({ notices: { smtpUrl, mailTo } }: Config): readonly Violation[] {
-  if (smtpUrl === undefined || mailTo.length > 0) return [];
+function reminderErrors(config: Config): readonly Violation[] {
+  const { smtpUrl, mailFrom } = config.notices;
+  return [...config.tokens].flatMap(([name, section]) => {
+    const { remindDays, names } = section;
+    const profile = profilesIn(config).find((each) => each.name === name)?.profile;
+    if (remindDays === undefined || profile === undefined) return [];
+    const error = (message: string, fix: string) =>
+      violation([['tokens', name, 'remind_days']], message, fix);
+    if (!isForPeople(section) || !names.some((each) => each.startsWith('email:'))) {
+      const fix = 'remove remind_days, or set client_secret and an "email:" name';
+      return error('reminders need a login that certifies an email address', fix);
+    }
+    if (smtpUrl === undefined || mailFrom === undefined)
+      return error('reminders need a mail server', 'set smtp_url and mail_from in [notices]');
+    if (2 * remindDays * DAY_MS <= lifetimeSecs(config, profile) * 1000) return [];
+    const fix = "lower it, or raise the profile's validity_days";
+    return error("remind_days is more than half of a certificate's lifetime", fix);
+  });
+}
+
+function mailWarnings({ notices: { smtpUrl, mailTo }, tokens }: Config): readonly Violation[] {
+  const hasReminders = tokens.values().some(({ remindDays }) => remindDays !== undefined);
+  if (smtpUrl === undefined || mailTo.length > 0 || hasReminders) return [];
   const message = 'smtp_url is set, but there are no recipients';
   return violation([['notices', 'smtp_url']], message, 'set mail_to = ["ops@example.com"]');
 }

@@ -211,6 +211,8 @@ export const CERTIFICATE = kind('certificate', {
     ),
     /** When a recalled certificate was found to have been replaced, Unix ms. */
     renewed: field.max,
+    /** When its holder was reminded of its expiry, Unix ms. */
+    reminded: field.max,
   },
   // `replaced` may be written before the certificate itself arrives. CRLs rely on the rest.
   isValid: ({ id, fields: { made, status, revocation } }) => {

@@ -313,7 +313,7 @@ export function caOf({ ca }: Config, profile: ProfileConfig): Config['ca'][numbe
   return ca.find(({ id, isDefault }) => id === profile.ca || (!profile.ca && isDefault));
 }
 
-function lifetimeSecs(config: Config, profile: ProfileConfig): number {
+export function lifetimeSecs(config: Config, profile: ProfileConfig): number {
   return validitySecsOf(profile, caOf(config, profile)?.validityDays ?? 0);
 }
 

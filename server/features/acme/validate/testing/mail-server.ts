@@ -17,6 +17,8 @@ export class MailServer {
   readonly clientNames: string[] = [];
   /** The server's reply to each recipient. */
   recipientAnswer = '250 fine';
+  /** Exceptions to that. */
+  readonly answersByRecipient = new Map<string, string>();
   readonly #server: Server = createServer((socket) => this.#serve(socket));
   readonly #sockets = new Set<Socket>();
   readonly #identity: SecureContextOptions | undefined;
@@ -51,7 +53,7 @@ export class MailServer {
       isData = /^DATA/i.test(command);
       if (recipient !== undefined) {
         to.push(recipient);
-        answer(this.recipientAnswer);
+        answer(this.answersByRecipient.get(recipient) ?? this.recipientAnswer);
       } else if (command === 'STARTTLS') {
         socket.removeAllListeners('data');
         answer('220 go on');
