@@ -64,7 +64,7 @@ const clock = check({
       severity: 'warning',
       scope: 'node',
       doc:
-        "This node's clock jumped or disagrees with other nodes, so recalls and pruning are " +
+        "This node's clock jumped or disagrees with other nodes, so recalls, pruning and reminders are " +
         'paused. [Correct or confirm the clock](failures.md#a-wrong-clock).',
     },
   },

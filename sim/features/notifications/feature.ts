@@ -10,7 +10,7 @@ import { notify } from './job.ts';
 import { NONE_MISSED, NONE_NEEDLESS, REMINDER_MODELS, reminders } from './reminder-invariant.ts';
 import { sendReminders } from './reminder-job.ts';
 
-const WITH_PEOPLE = { jobsPerHour: 7200, manualPerHour: 3600 };
+const WITH_PEOPLE = { jobsPerHour: 14_400, manualPerHour: 7200 };
 
 export const NOTIFICATIONS: Feature = {
   name: 'notifications',
@@ -29,7 +29,7 @@ export const NOTIFICATIONS: Feature = {
       name: 'relies on the watermark alone for reminders',
       what: 'a certificate that is stored after the watermark has passed its expiry is never read',
       violates: NONE_MISSED,
-      seeds: 3,
+      seeds: 4,
       options: WITH_PEOPLE,
       patches: [
         hidingFromIndex(({ fields }) => fields['status'] === 'valid' && !fields['reminded']),
@@ -39,7 +39,7 @@ export const NOTIFICATIONS: Feature = {
       name: "ignores a peer's reminder",
       what: 'a certificate stays due after its mark has replicated',
       violates: NONE_NEEDLESS,
-      seeds: 3,
+      seeds: 4,
       options: WITH_PEOPLE,
       patches: [hidingFromIndex(({ fields }, { isMerge }) => isMerge && 'reminded' in fields)],
     },

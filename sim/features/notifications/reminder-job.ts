@@ -4,6 +4,7 @@
 // Invariant: it draws only from its own streams, and plans nothing unless there are jobs and people.
 
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { stream } from '../../lib/prng.ts';
@@ -14,7 +15,8 @@ import { planActs } from '../operators/plan.ts';
 
 const GAP = stream('reminder.gap');
 const FLOW = stream('reminder.flow');
-const HOUR_MS = 3_600_000;
+/** The maximum of `remind_days`. It takes the watermark past the certificates that are still to come. */
+const MAX_LEAD_MS = 365 * DAY_MS;
 
 export const planReminders: Planner = planActs(
   ({ jobsPerHour, manualPerHour }) => (manualPerHour === 0 ? 0 : jobsPerHour / 3),
@@ -47,7 +49,7 @@ function leadMs({ world }: Operator, node: number, pick: number): number {
     const spec = CERTIFICATE.read(record, 'made');
     return spec?.profile === PEOPLE ? spec.notAfterMs : [];
   });
-  if (expiries.length === 0 || pick % 3 === 0) return 24 * HOUR_MS;
+  if (expiries.length === 0 || pick % 3 === 0) return MAX_LEAD_MS;
   const offsetMs = pick % 3 === 1 ? -1000 : 1000;
   return Math.max(0, expiries[pick % expiries.length]! + offsetMs - at.now().wallMs);
 }
