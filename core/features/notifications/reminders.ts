@@ -32,20 +32,17 @@ export interface DueRemindersCommand {
 export interface NoteReminderCommand {
   readonly serial: string;
   /** The mail server's reply, if it has permanently rejected the recipient. */
-  readonly rejection?: string;
+  readonly rejection?: string | undefined;
 }
 
 const PAGE = 100;
 
-const audit = auditor(
-  defineEvents({
-    'reminder-sent': clientEvent<{ serial: string; to: string }>('info', 'node: reminder sent'),
-    'reminder-rejected': clientEvent<{ serial: string; to: string; detail: string }>(
-      'warn',
-      'node: reminder rejected',
-    ),
-  }),
-);
+type Mailed = { serial: string; to: string };
+const reminderEvent = defineEvents({
+  'reminder-sent': clientEvent<Mailed>('info', 'node: reminder sent'),
+  'reminder-rejected': clientEvent<Mailed & { detail: string }>('warn', 'node: reminder rejected'),
+});
+const audit = auditor(reminderEvent);
 
 const indexOf = slot((_: Context) => ({
   waiting: new Map<string, Reminder>(),

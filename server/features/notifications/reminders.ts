@@ -3,10 +3,7 @@
 // recipient. Until then it is retried, and the job counts as failing.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type {
-  NoteReminderCommand,
-  Reminder,
-} from '../../../core/features/notifications/reminders.ts';
+import type { Reminder } from '../../../core/features/notifications/reminders.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
@@ -15,12 +12,7 @@ import type { OperatorSide } from '../../node/engine.ts';
 import type { ClusterTask, JobContext } from '../../node/jobs.ts';
 import { MailError, sendMail } from '../acme/validate/mailer.ts';
 import { reminderMail } from './message.ts';
-
-interface Retry {
-  readonly reason: string;
-  readonly failures: number;
-  readonly monoMs: number;
-}
+import { hasReminders } from './settings.ts';
 
 const FIRST_PAUSE_MS = 15_000;
 const MAX_PAUSE_MS = 5 * 60_000;
@@ -28,48 +20,50 @@ const MAX_PAUSE_MS = 5 * 60_000;
 const MAX_FAILURES_PER_RUN = 3;
 
 export function reminderTask(context: Pick<JobContext, 'config' | 'tlsFor'>): ClusterTask {
-  /** By serial number, like `unsaved`, which keeps a failed write from causing another mail. */
-  const retries = new Map<string, Retry>();
-  const unsaved = new Map<string, NoteReminderCommand>();
+  /** By serial number. */
+  const retries = new Map<string, { reason: string; pauseMs: number; monoMs: number }>();
+  /** The mail server's rejection, if any, until it is recorded. A failed write repeats no mail. */
+  const unsaved = new Map<string, string | undefined>();
   const retryMonoMs = ({ serial }: Reminder) => retries.get(serial)?.monoMs ?? 0;
+  const deliver = async (node: OperatorSide, config: Config, reminder: Reminder) => {
+    const { serial } = reminder;
+    if (!unsaved.has(serial)) {
+      const server = { url: config.notices.smtpUrl!, tls: context.tlsFor('smtp') };
+      const sent = sendMail(server, reminderMail(config, reminder));
+      unsaved.set(serial, await sent.then(() => undefined, recipientRejection));
+    }
+    const rejection = unsaved.get(serial);
+    const result = await node.command({ kind: 'note-reminder', serial, rejection });
+    if (!result?.ok) throw new Error('the node cannot record that it has sent the reminder');
+    unsaved.delete(serial);
+    retries.delete(serial);
+  };
   const run = async (node: OperatorSide): Promise<void> => {
     const config = context.config();
     const due = await findDue(node, config);
     const serials = new Set(due.map(({ serial }) => serial));
     for (const serial of retries.keys()) if (!serials.has(serial)) retries.delete(serial);
-    let failed = 0;
+    let failures = 0;
     for (const reminder of due.toSorted((a, b) => retryMonoMs(a) - retryMonoMs(b))) {
-      if (failed === MAX_FAILURES_PER_RUN || performance.now() < retryMonoMs(reminder)) break;
+      if (failures === MAX_FAILURES_PER_RUN || performance.now() < retryMonoMs(reminder)) break;
       const { serial } = reminder;
-      try {
-        if (!unsaved.has(serial)) unsaved.set(serial, await send(context, config, reminder));
-        const result = await node.command({ kind: 'note-reminder', ...unsaved.get(serial)! });
-        if (!result?.ok) throw new Error('the node cannot record that it has sent the reminder');
-        unsaved.delete(serial);
-        retries.delete(serial);
-      } catch (error) {
-        failed++;
-        const failures = (retries.get(serial)?.failures ?? 0) + 1;
-        const pauseMs = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (failures - 1));
+      await deliver(node, config, reminder).catch((error: unknown) => {
+        failures++;
+        const lastMs = retries.get(serial)?.pauseMs;
+        const pauseMs = lastMs ? Math.min(MAX_PAUSE_MS, 2 * lastMs) : FIRST_PAUSE_MS;
         const reason = `certificate ${serial}: ${errorMessage(error)}`;
-        retries.set(serial, { reason, failures, monoMs: performance.now() + pauseMs });
-      }
+        retries.set(serial, { reason, pauseMs, monoMs: performance.now() + pauseMs });
+      });
     }
     const [retry] = retries.values();
     if (retry) throw new Error(retry.reason);
   };
-  const isWanted = async () => leadsOf(context.config()).length > 0;
-  return { what: 'send reminders', isWanted, run };
+  return { what: 'send reminders', isWanted: async () => hasReminders(context.config()), run };
 }
 
-function leadsOf({ tokens }: Config): readonly (readonly [profile: string, ms: number])[] {
-  return [...tokens].flatMap(([name, { remindDays }]) => {
-    return remindDays === undefined ? [] : [[name, remindDays * DAY_MS] as const];
-  });
-}
-
-async function findDue(node: OperatorSide, config: Config): Promise<readonly Reminder[]> {
-  const leadsMs = Object.fromEntries(leadsOf(config));
+async function findDue(node: OperatorSide, { tokens }: Config): Promise<readonly Reminder[]> {
+  const leads = [...tokens].map(([name, { remindDays = 0 }]) => [name, remindDays * DAY_MS]);
+  const leadsMs = Object.fromEntries(leads);
   for (;;) {
     const skewedPeers = node.cluster?.calls.skewedPeers ?? [];
     const result = await node.command({ kind: 'due-reminders', leadsMs, skewedPeers });
@@ -79,18 +73,8 @@ async function findDue(node: OperatorSide, config: Config): Promise<readonly Rem
   }
 }
 
-async function send(
-  { tlsFor }: Pick<JobContext, 'tlsFor'>,
-  config: Config,
-  reminder: Reminder,
-): Promise<NoteReminderCommand> {
-  const { serial } = reminder;
-  const server = { url: config.notices.smtpUrl!, tls: tlsFor('smtp') };
-  try {
-    await sendMail(server, reminderMail(config, reminder));
-    return { serial };
-  } catch (error) {
-    if (!(error instanceof MailError) || error.kind !== 'recipient') throw error;
-    return { serial, rejection: error.message };
-  }
+/** The server's reply, if it has permanently rejected the recipient. Rethrows any other error. */
+function recipientRejection(error: unknown): string {
+  if (error instanceof MailError && error.kind === 'recipient') return error.message;
+  throw error;
 }

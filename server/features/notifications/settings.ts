@@ -102,6 +102,10 @@ export const settings: Settings = {
   warnings: [mailWarnings],
 };
 
+export function hasReminders({ tokens }: Config): boolean {
+  return tokens.values().some(({ remindDays }) => remindDays !== undefined);
+}
+
 function mailErrors({ notices: { smtpUrl, mailFrom, mailTo } }: Config): readonly Violation[] {
   if (mailTo.length === 0) return [];
   const values = { smtp_url: smtpUrl, mail_from: mailFrom };
@@ -128,9 +132,9 @@ function reminderErrors(config: Config): readonly Violation[] {
   });
 }
 
-function mailWarnings({ notices: { smtpUrl, mailTo }, tokens }: Config): readonly Violation[] {
-  const hasReminders = tokens.values().some(({ remindDays }) => remindDays !== undefined);
-  if (smtpUrl === undefined || mailTo.length > 0 || hasReminders) return [];
+function mailWarnings(config: Config): readonly Violation[] {
+  const { smtpUrl, mailTo } = config.notices;
+  if (smtpUrl === undefined || mailTo.length > 0 || hasReminders(config)) return [];
   const message = 'smtp_url is set, but there are no recipients';
   return violation([['notices', 'smtp_url']], message, 'set mail_to = ["ops@example.com"]');
 }
