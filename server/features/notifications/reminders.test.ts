@@ -18,7 +18,7 @@ test.before(() => provider.start());
 test.after(() => provider.close());
 test.after.each(() => post.close());
 
-/** The file has no `remind_days`, so that the node's own job stays out of the way. */
+/** The job gets a lead time that the file could not have, so that each new certificate is due. */
 async function start(users: readonly string[]) {
   post = new MailServer();
   const people = peopleSettings(provider.issuer).replace('For <staff>', 'Staff VPN');
