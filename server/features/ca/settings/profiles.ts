@@ -201,8 +201,8 @@ const PROFILE = {
     doc:
       'Patterns for the names that this profile allows: a type, a colon and a regular ' +
       'expression. Every name must match one of them. If empty, all names that ACME can ' +
-      'validate are allowed. With "cn:", "uri:" or "upn:", operators can also issue ' +
-      'certificates for people and workloads.',
+      'validate are allowed. With "cn:", "email:", "uri:" or "upn:", operators can also ' +
+      'issue certificates for people and workloads.',
   },
   allowed_bindings: {
     type: 'texts',
