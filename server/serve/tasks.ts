@@ -58,6 +58,6 @@ export class BackgroundTasks {
     await auditPendingExports(live.current, engine, audit);
     // A node that joins must learn of a restore, even before the next health check.
     const node = engine.operator();
-    if (node !== 'stopped') await journal.losses.notePeriods(node);
+    if (node !== 'stopped') await journal.losses.storePeriods(node);
   }
 }

@@ -25,7 +25,7 @@ import { signLog } from '../features/issuance-log/key.ts';
 import { LOG_LIES } from '../features/issuance-log/lies.ts';
 import { withLog, withVoteFile } from '../features/issuance-log/policy.ts';
 import { settleHeld } from '../features/journal/held.ts';
-import { noteGap } from '../features/journal/lost-periods.ts';
+import { noteLoss } from '../features/journal/lost-periods.ts';
 import { rehearse } from '../features/journal/rehearsal.ts';
 import { oldExpiries, retentionOf } from '../features/retention/plan.ts';
 import { crlPort } from '../features/revocation/build-crl.ts';
@@ -54,7 +54,7 @@ export const APPLICATION: Application = {
       followSecret(running, machine, env);
     if (hasCaChanges(env.options)) watchCa(running, machine);
     settleHeld(running, machine, env);
-    noteGap(running, machine, env);
+    noteLoss(running, machine, env);
     return {
       effects: effectHandlers({
         ...acmePorts(running, machine, env),

@@ -12,10 +12,12 @@ interface Pattern {
 /** Each profile's patterns are compiled once. */
 const COMPILED = new WeakMap<readonly string[], readonly Pattern[]>();
 
-/** An escape, a class, a repetition count, the start of a group, or one character. */
-const TOKEN = /\\.|\[(?:\\.|[^\]\\])*\]?|\{[\d,]+\}|\(\?:|./gsu;
-/** Lookarounds, backreferences and escapes of several characters. */
-const BEYOND_TOKENS = /\(\?[^:]|\\[^\WdDsSwW]/;
+/** An escape, a class or one character, with its quantifier. */
+const TOKEN = /(?:\\.|\[(?:\\.|[^\]\\])*\]|.)(?:[*+?]|\{[\d,]+\})*/gsu;
+/** A token that does not match exactly one character. */
+const VARIABLE = /^[()]|(?<!^\\)[*+?}]$/;
+/** Backreferences, word boundaries and escapes of several characters. */
+const BEYOND_TOKENS = /\\[^\WdDsSwW]/;
 
 /** Whether any of the patterns matches the name. */
 export function matchesPattern(patterns: readonly string[], { type, value }: Identifier): boolean {
@@ -24,26 +26,33 @@ export function matchesPattern(patterns: readonly string[], { type, value }: Ide
   return compiled.some((pattern) => pattern.type === type && pattern.expression.test(value));
 }
 
-/** False only if no pattern matches the name, whatever text of `characters` replaces each `gap`. */
-export function mayMatchPattern(
-  patterns: readonly string[],
-  { type, value }: Identifier,
-  gap: string,
-  characters: readonly string[],
-): boolean {
-  if (!value.includes(gap)) return matchesPattern(patterns, { type, value });
-  // A token that can match within a gap may stay in front of it, or end it.
-  const widen = (token: string): string => {
-    if (/^[(){|*+?^$]/.test(token)) return token;
-    const { expression } = compile(`${type}:${token}`);
-    return characters.some((each) => expression.test(each)) ? `(?:${token}|\\0|(?=\\0))` : token;
+/** False only if no pattern matches the name, whatever text replaces each `gap`. Compares only its two ends. */
+export function mayMatchPattern(patterns: readonly string[], name: Identifier, gap: string) {
+  const parts = name.value.split(gap).map((part) => [...part]);
+  if (parts.length === 1) return matchesPattern(patterns, name);
+  const prefix = `${name.type}:`;
+  const fits = (tokens: readonly string[], characters: readonly string[]): boolean => {
+    for (const [at, character] of characters.entries()) {
+      const token = tokens[at] ?? '';
+      if (VARIABLE.test(token)) break;
+      if (!compile(prefix + token).expression.test(character)) return false;
+    }
+    return true;
   };
-  const widened = patterns.map((text) => {
-    return text.replace(/(?<=:).*/s, (rest) =>
-      BEYOND_TOKENS.test(rest) ? '.*' : rest.replace(TOKEN, widen),
-    );
+  return patterns.some((text) => {
+    if (!text.startsWith(prefix)) return false;
+    const tokens = (text.slice(prefix.length).match(TOKEN) ?? []).filter((t) => !/^[$^]/.test(t));
+    if (BEYOND_TOKENS.test(text) || hasOuterAlternative(tokens)) return true;
+    return fits(tokens, parts[0]!) && fits(tokens.toReversed(), parts.at(-1)!.toReversed());
   });
-  return matchesPattern(widened, { type, value: value.replaceAll(gap, '\0') });
+}
+
+function hasOuterAlternative(tokens: readonly string[]): boolean {
+  let depth = 0;
+  return tokens.some(([first]) => {
+    depth += Number(first === '(') - Number(first === ')');
+    return first === '|' && depth === 0;
+  });
 }
 
 export function hasPatternFor(patterns: readonly string[], type: IdentifierType): boolean {

@@ -4,9 +4,9 @@ import type { NameConstraints } from '../../lib/names/name-constraints.ts';
 import { POLICY, PRIMITIVES } from '../../testing/rig.ts';
 import type { OrderRules, Rules } from '../acme/contract/rules.ts';
 import { serverTerms } from '../acme/orders/profile.ts';
+import { workloadAccountId } from '../acme/records/enrolled.ts';
 import { orderRules } from '../acme/testing/rules.ts';
 import { closedRuleReason } from './closed-rule.ts';
-import { workloadAccountId } from './holder.ts';
 import { readTemplate } from './name-template.ts';
 
 interface Section {
@@ -49,10 +49,10 @@ test('a rule is closed if no value of its claims matches a pattern', () => {
     [MAIL, String.raw`email:.+@b\.test`],
     [MAIL, String.raw`email:.+@mail\.a\.test`],
     [MAIL, String.raw`email:[a-z]+@A\.test`],
-    [HOST, String.raw`dns:.+\.ci\.a\.test`],
-    [HOST, String.raw`dns:[A-Z]+\.a\.test`],
-    [URI, String.raw`uri:spiffe://a\.test/[^/]+`],
-    [URI, String.raw`uri:spiffe://a\.test/ci/team/.+`],
+    [HOST, String.raw`dns:.+\.b\.test`],
+    [MAIL, 'email:^.+@b.test$'],
+    [MAIL, String.raw`email:.+@(a|b)\.org`],
+    [URI, String.raw`uri:spiffe://b\.test/.+`],
     ['dns:www.a.test', 'dns:(?!www).*'],
   ] as const) {
     assert.match(verdict(template, { patterns: [pattern] }), 'allowed_identifiers', pattern);
@@ -65,12 +65,19 @@ test('a narrow pattern closes no rule that some value gets through', () => {
     [MAIL, String.raw`email:^[a-z]{2,20}\.[a-z]+?@(?:a|b)\.test$`],
     [MAIL, String.raw`email:o'brien\+\d{3}@a\.test`],
     [MAIL, String.raw`email:(?!.*7)(?<letter>\p{L})\k<letter>\x40a\.test`],
+    [MAIL, String.raw`email:x(.+)@b\.test|(j)@a\.tests?`],
+    [HOST, String.raw`dns:([a-f]|[0-9]){64}\.a\.test`],
     [HOST, String.raw`dns:web-[\]\d]\.a\.test`],
     [URI, String.raw`uri:spiffe://a\.test/team/build`],
     ['uri:spiffe://a.test/{repo:path}', String.raw`uri:spiffe://a\.test/ci/team/.+`],
   ] as const) {
     assert.is(verdict(template, { patterns: ['dns:other', pattern] }), 'open', pattern);
   }
+});
+
+test('a pattern with many alternatives is judged without backtracking', () => {
+  const patterns = [String.raw`dns:([a-f]|[0-9]){60}\.b\.test`];
+  assert.match(verdict(HOST, { patterns }), 'allowed_identifiers');
 });
 
 test('a required claim limits the names', () => {
@@ -83,7 +90,7 @@ test('a required claim limits the names', () => {
 
 test('the name policy and name constraints close a rule only if they leave no name', () => {
   const sub = ['jane'];
-  const id = workloadAccountId(RECORDS, { profile: 'p', issuer: 'i', subject: 'jane' });
+  const id = workloadAccountId(PRIMITIVES, { profile: 'p', issuer: 'i', subject: 'jane' });
   const own = (rules: Rules, account = id) => ({ accounts: new Map([[account, rules]]) });
   const closed: readonly (readonly [string, Section])[] = [
     [MAIL, { rules: { excluded: { dns: ['a.test'] } } }],

@@ -9,14 +9,14 @@ import type { Identifier } from '../../lib/names/identifier.ts';
 import { NAME_TYPES } from '../../lib/names/name-types.ts';
 import { gate } from '../acme/issuance/gate.ts';
 import type { Choice } from '../acme/orders/profile.ts';
+import { workloadAccountId } from '../acme/records/enrolled.ts';
 import { ACCOUNT } from '../acme/records/kinds.ts';
 import { MANUAL } from '../acme/records/records.ts';
 import { matchesPattern, mayMatchPattern } from '../ca/name-patterns.ts';
 import { caById } from '../ca/policy.ts';
 import type { TokenRule } from './contract.ts';
-import { workloadAccountId } from './holder.ts';
 import type { PolicySource } from './label.ts';
-import { charactersOf, fillTemplate, type NameTemplate } from './name-template.ts';
+import { fillTemplate, type NameTemplate } from './name-template.ts';
 
 /** Stands for any value of a claim. It fits every template. */
 const ANY = 'q7z';
@@ -34,7 +34,7 @@ export function closedRuleReason(
     ifAllRefused(claimsFor(template, rule), (claims) => {
       const name = fillTemplate(template, claims, isPerson);
       if (!name.ok) return name.claim && `the claim "${name.claim}" ${name.reason}`;
-      return nameRefusal(source, choice, account, name.value, charactersOf(template, isPerson));
+      return nameRefusal(source, choice, account, name.value);
     });
   const reason = ifAllRefused(accountsFor(source, choice.name, rule), (account) =>
     rule.names.map((template) => reasonFor(account, template)).find(Boolean),
@@ -56,7 +56,7 @@ function accountsFor(
   const workload = { profile, issuer, subject: ANY };
   const listed = claims
     .get('sub')
-    ?.map((subject) => workloadAccountId(source, { ...workload, subject }));
+    ?.map((subject) => workloadAccountId(source.primitives, { ...workload, subject }));
   const others = [...(source.policy.rules?.accounts.keys() ?? [])].filter((id) => id !== MANUAL);
   const fields = { made: first('', { workload }) };
   return (listed ?? [ANY, ...others]).map((id) => ({ kind: ACCOUNT.name, id, fields }));
@@ -82,7 +82,6 @@ function nameRefusal(
   { name: profile, profile: offered }: Choice,
   record: Draft,
   { type, value }: Identifier,
-  characters: readonly string[],
 ): string | undefined {
   const { terms, allowedIdentifiers } = offered;
   const { rules } = policy;
@@ -93,10 +92,7 @@ function nameRefusal(
     ...caById(policy, terms.ca)!.nameConstraints,
   ];
   const bases = lists.flatMap((list) => list?.permitted?.[type] ?? []);
-  const shape = value
-    .split(ANY)
-    .map(RegExp.escape)
-    .join(`[${RegExp.escape(characters.join(''))}]+`);
+  const shape = value.split(ANY).map(RegExp.escape).join('.+');
   const names = [value, ...bases.map((base) => withEnding(value, base))].flatMap((text) => {
     const name = NAME_TYPES[type].read(text);
     return name.ok && matchesPattern([`${type}:${shape}`], name.value) ? name.value : [];
@@ -107,7 +103,7 @@ function nameRefusal(
   const account = { record, status: 'valid' } as const;
   const order = { policy: { ...policy, profiles }, ca: terms.ca, account, profile, terms, key };
   return ifAllRefused(names, (name) => {
-    if (!mayMatchPattern(allowedIdentifiers, name, ANY, characters)) {
+    if (!mayMatchPattern(allowedIdentifiers, name, ANY)) {
       return `the profile's allowed_identifiers do not allow "${name.value}"`;
     }
     const denial = gate({ for: 'order', ...order, identifiers: [name] }, now.wallMs);

@@ -5,7 +5,6 @@
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { featureGate } from '../../gossip/versions/gates.ts';
-import { toId } from '../../lib/id.ts';
 import { type Identifier, identifierKey } from '../../lib/names/identifier.ts';
 import { senderMember } from '../../lib/sender.ts';
 import { afterHeld } from '../../runtime/held-entries.ts';
@@ -22,18 +21,15 @@ import { profileDenial } from '../acme/orders/profile.ts';
 import type { Policy } from '../acme/policy.ts';
 import {
   type Enrollment,
+  enrolledAccountId,
   enrollmentOf,
   NO_KEY,
   type Workload,
+  workloadAccountId,
   workloadOf,
 } from '../acme/records/enrolled.ts';
 import { ACCOUNT } from '../acme/records/kinds.ts';
-import {
-  accountStatus,
-  certificateSpec,
-  eabRecordOf,
-  type RecordSource,
-} from '../acme/records/records.ts';
+import { accountStatus, certificateSpec, eabRecordOf } from '../acme/records/records.ts';
 import { serialKeys, showsRevocation } from '../acme/records/revoked-serial.ts';
 import { type Problem, problem } from '../acme/web/problem.ts';
 import { ENROLL_AGAIN, missingRecord, type Proof } from './authenticate.ts';
@@ -106,12 +102,8 @@ export function contactIn({ credential, identifiers }: EnrollCommand): readonly 
   return identifiers.filter(({ type }) => type === 'email').map(({ value }) => `mailto:${value}`);
 }
 
-export function workloadAccountId(source: RecordSource, { profile, issuer, subject }: Workload) {
-  return accountId(source, ['token', profile, issuer, subject]);
-}
-
 function workloadHolder(tx: Transaction, workload: Workload, command: EnrollCommand): Holder {
-  const id = workloadAccountId(tx, workload);
+  const id = workloadAccountId(tx.primitives, workload);
   const account = tx.get(ACCOUNT.name, id);
   if (account !== undefined && accountStatus(tx, account) !== 'valid') {
     throw denied(`the account ${id} of the token's subject is deactivated`);
@@ -146,7 +138,8 @@ function enrollingHolder(tx: Transaction, kid: string, command: EnrollCommand): 
 
 function passwordHolder(tx: Transaction, kid: string, command: EnrollCommand): DeviceHolder {
   const { key, identifiers } = command;
-  const idOf = (...device: readonly string[]): string => accountId(tx, ['est', kid, ...device]);
+  const idOf = (...device: readonly string[]): string =>
+    enrolledAccountId(tx.primitives, ['est', kid, ...device]);
   // A device that has lost the response can repeat its request. In a fleet, its names identify it.
   const soleUser = idOf(key.spkiHash);
   const binding = bindingFor(tx, kid, soleUser);
@@ -158,10 +151,6 @@ function passwordHolder(tx: Transaction, kid: string, command: EnrollCommand): D
   if (stored !== undefined) return { account: stored, grantedBy: kid, identifiers };
   const account = newAccount(tx, id, command, {}, binding);
   return { account, isNew: true, grantedBy: kid, newBinding: binding, identifiers };
-}
-
-function accountId({ primitives }: RecordSource, parts: readonly string[]): string {
-  return toId(primitives.sha256(`keyless/${JSON.stringify(parts)}`).subarray(0, 20));
 }
 
 function newAccount(

@@ -91,7 +91,7 @@ export function sampleOf({ type, literals }: NameTemplate): Identifier {
 /** A reason that blames a claim reveals nothing of the template. */
 export function fillTemplate(template: NameTemplate, claims: JsonObject, isPerson = false): Filled {
   const { type, literals, placeholders } = template;
-  const form = formOf(template, isPerson);
+  const form = isPerson && type === 'email' ? PERSONAL_MAILBOX : FORMS[type];
   let text = literals[0]!;
   for (const [at, { claim, modifier }] of placeholders.entries()) {
     const unfit = (must: string) => ({ ok: false, claim, reason: `must ${must}` }) as const;
@@ -108,18 +108,6 @@ export function fillTemplate(template: NameTemplate, claims: JsonObject, isPerso
     text += value + literals[at + 1]!;
   }
   return NAME_TYPES[type].read(text);
-}
-
-/** The characters that claims can put into a name. */
-export function charactersOf(template: NameTemplate, isPerson: boolean): readonly string[] {
-  const ascii = Array.from({ length: 128 }, (_, code) => String.fromCharCode(code));
-  const allowed = ascii.filter((each) => formOf(template, isPerson).value.test(`x${each}`));
-  const hasPath = template.placeholders.some(({ modifier }) => modifier === 'path');
-  return hasPath ? [...allowed, '/'] : allowed;
-}
-
-function formOf({ type }: NameTemplate, isPerson: boolean) {
-  return isPerson && type === 'email' ? PERSONAL_MAILBOX : FORMS[type];
 }
 
 /** A claim's own name can have a colon too. A mistaken modifier must not pass for such a name. */

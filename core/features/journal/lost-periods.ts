@@ -18,18 +18,18 @@ import { done } from '../../runtime/result.ts';
 import type { Transaction } from '../acme/app.ts';
 
 /** What a host has found. `writes` are those that were lost, if its journal knows them. */
-export interface Gap {
+export interface HostLoss {
   readonly id: string;
   readonly fromMs: number;
   readonly toMs: number;
   readonly writes?: VersionVector | undefined;
 }
 
-export interface Gaps {
-  readonly gaps: readonly Gap[];
+export interface NotePeriodsCommand {
+  readonly losses: readonly HostLoss[];
   /** For each peer that this node is in sync with, what `sync-ages` returns there for this node. */
   readonly syncAgesMs: readonly number[];
-  /** The host may yet find that nothing was lost, so the gaps are only reported. */
+  /** The host may yet find that nothing was lost, so the losses are only reported. */
   readonly isTentative: boolean;
 }
 
@@ -44,7 +44,7 @@ type Period = TypeOf<typeof isPeriod>;
 const STATUS = field.ranked({ open: 10, filled: 20 });
 export const LOST_PERIOD = kind('lost-period', {
   fields: { status: STATUS, period: field.opaque(isPeriod) },
-  // A restore that loses this record has a gap of its own.
+  // A restore that loses this record has a period of its own.
   journal: 'never',
 });
 
@@ -52,22 +52,25 @@ const OPEN = { kind: LOST_PERIOD.name, state: STATUS.stored('open'), limit: 1_00
 /** A larger vector might not fit into the field. */
 const MAX_ORIGINS = 100;
 
-/** Stores the gaps that no peer has filled, and returns the periods that still matter. */
-export function noteLostPeriods(tx: Transaction, { gaps, syncAgesMs, isTentative }: Gaps) {
-  const ids = [...new Set([...tx.select(OPEN), ...gaps].map(({ id }) => id))];
+/** Stores the losses that no peer has made up for, and returns the periods that still matter. */
+export function noteLostPeriods(
+  tx: Transaction,
+  { losses, syncAgesMs, isTentative }: NotePeriodsCommand,
+) {
+  const ids = [...new Set([...tx.select(OPEN), ...losses].map(({ id }) => id))];
   const records = tx.records(ids.map((id) => ({ kind: LOST_PERIOD.name, id })));
-  // Until the initial sync is done, peers may still fill a gap.
+  // Until the initial sync is done, peers may still supply the lost writes.
   const mayStore = tx.unready === undefined && !isTentative;
   const periods: Omit<Period, 'writes'>[] = [];
   for (const [at, id] of ids.entries()) {
     const record = records[at];
-    const gap = gaps.find((each) => each.id === id);
-    const period = record ? openPeriod(record) : gap && periodOf(tx, gap);
+    const loss = losses.find((each) => each.id === id);
+    const period = record ? openPeriod(record) : loss && periodOf(tx, loss);
     if (period === undefined || period.expiresMs < tx.now.wallMs) continue;
     const { writes, ...times } = period;
     if (writes && coversAll(vectorOf(tx.replica), vectorFromJson(writes)!)) continue;
     // Without the lost writes, it takes a peer that has run since a sync before the restore.
-    if (gap && !writes && syncAgesMs.some((ageMs) => tx.now.wallMs - ageMs < period.toMs)) {
+    if (loss && !writes && syncAgesMs.some((ageMs) => tx.now.wallMs - ageMs < period.toMs)) {
       // That peer forgets the sync when it restarts.
       if (tx.unready === undefined) tx.put(LOST_PERIOD, id, { status: STATUS.stored('filled') });
       continue;
@@ -93,7 +96,7 @@ function openPeriod(record: Draft): Period | undefined {
   return isOpen ? LOST_PERIOD.read(record, 'period') : undefined;
 }
 
-function periodOf({ policy }: Transaction, { fromMs, toMs, writes }: Gap): Period {
+function periodOf({ policy }: Transaction, { fromMs, toMs, writes }: HostLoss): Period {
   const profiles = [...(policy.profiles?.values() ?? [])].map(({ terms }) => terms);
   const longestMs = Math.max(...[...policy.cas, ...profiles].map(({ validityMs }) => validityMs));
   const known = writes && writes.size <= MAX_ORIGINS && { writes: vectorToJson(writes) };

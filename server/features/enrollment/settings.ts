@@ -22,7 +22,6 @@ import { type Violation, violation } from '../../config/violation.ts';
 import { CLIENT_SETTINGS } from '../../openid/settings.ts';
 import { isUsable } from '../ca/authority/leaves/purposes.ts';
 import { type NamedProfile, profilesIn, usagesOf } from '../ca/settings/profiles.ts';
-import { REMINDER_SETTINGS } from './reminder-setting.ts';
 
 const TOKENS = {
   issuer: {
@@ -57,7 +56,16 @@ const TOKENS = {
     breaks: 'The provider must allow the redirect URI BASE_URL/login/PROFILE/callback.',
   },
   ...CLIENT_SETTINGS,
-  ...REMINDER_SETTINGS,
+  remind_days: {
+    type: 'integer',
+    scope: 'cluster',
+    unit: 'days',
+    min: 1,
+    max: 365,
+    optional: true,
+    example: 14,
+    doc: 'Mail each person through [notices] when their certificate has this long left.',
+  },
   scopes: {
     type: 'texts',
     scope: 'cluster',

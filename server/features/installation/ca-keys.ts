@@ -56,9 +56,16 @@ export async function encryptKeys(values: OptionValues, context: Context): Promi
   // The new password is tried too, so that an interrupted run can be repeated.
   const oldFile = textOption(values, 'old-password-file');
   const old = oldFile === undefined ? [] : [{ ...ca, keyPasswordFile: oldFile }];
-  const files = [ca.keyFile, ...(ca.nextKeyFiles ?? []), caPaths(ca).rootKey].filter(
-    (file) => !isTokenUri(file) && existsSync(file),
-  );
+  // A CA that is left out would keep a plain key, or the old password.
+  const cas = values.has('ca')
+    ? [ca]
+    : config.ca.filter((each) => passwordFileOf(each) === passwordFileOf(ca));
+  const keys = cas.flatMap((each) => [
+    each.keyFile,
+    ...(each.nextKeyFiles ?? []),
+    caPaths(each).rootKey,
+  ]);
+  const files = [...new Set(keys)].filter((file) => !isTokenUri(file) && existsSync(file));
   if (files.length === 0) {
     throw new OperatorError(
       `CA ${ca.id} has no key file here; a new one is encrypted when it is created`,

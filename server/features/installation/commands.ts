@@ -104,7 +104,8 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     summary: "Encrypt this node's CA key files.",
     details: [
       'Encrypts the intermediate key, the root key if it is here, and the cluster secret with the',
-      'password in key_password_file. Set that first, and restart the node afterwards.',
+      'password in key_password_file. Set that first, and restart the node afterwards. Without',
+      "--ca, it covers every CA that has the default CA's password file.",
     ],
     options: [
       SERVER_CONFIG,

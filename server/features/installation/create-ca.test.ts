@@ -216,10 +216,12 @@ test('an existing second CA keeps its name and its plain key, which is reported'
   put({ pw: PASSWORD });
   const settings = 'key_password_file = "pw"\nrequire_encrypted_key = true';
   node.edit((text) => text.replace('is_default = true', `$&\n${settings}`));
-  assert.is((await node.run('ca', 'encrypt')).code, 0);
+  assert.is((await node.run('ca', 'encrypt', '--ca', 'default')).code, 0);
   const lines: string[] = [];
   assert.is(await tryStart(lines), '');
   assert.match(lines.join(''), /is not encrypted.*akamu ca encrypt --ca lab/);
+  assert.is((await node.run('ca', 'encrypt')).code, 0);
+  assert.not.match((await node.run('config', 'check')).err, 'is not encrypted');
 });
 
 test('no plain key is created beside keys whose password the command does not have', async () => {

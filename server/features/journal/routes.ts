@@ -59,7 +59,7 @@ export const DATA_LOSS_ROUTES = [
       const loss = await journal.losses.current();
       const shown = await shownLoss(journal, loss);
       if (shown.missing.length > 0) {
-        await journal.losses.notePeriods(node, true);
+        await journal.losses.storePeriods(node, true);
         await journal.losses.accept();
         const lost = loss ? describeLoss(loss) : shown.missing[0]!;
         audit.report(journalEvent({ kind: 'loss-accepted', lost, by: caller.name }));

@@ -73,7 +73,8 @@ export function reminderMail(config: Config, reminder: Reminder): Mail {
     '',
     loginUrl(config, profile)!,
     '',
-    'If you have already replaced it on that device, ignore this message.',
+    'If you cannot log in, ask your administrator. If you have already replaced',
+    'it on that device, ignore this message.',
   ];
   return {
     ...headersOf(config.notices.mailFrom!, `reminder.${serial}`),

@@ -1,7 +1,7 @@
 // Passes what a start has found missing to the core, with the peers' evidence, as the server does.
 
 import { entriesAhead } from '../../../core/crdt/version-vector.ts';
-import type { Gap } from '../../../core/features/journal/lost-periods.ts';
+import type { HostLoss } from '../../../core/features/journal/lost-periods.ts';
 import { seenSeq } from '../../check/explanation.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { SECOND } from '../../lib/clock.ts';
@@ -15,13 +15,13 @@ import { isUnknownCommand } from '../results.ts';
 /** The later ones find the record, and may have more evidence. */
 const ROUNDS = 3;
 
-export function noteGap(running: Process, machine: Machine, env: Environment): void {
-  const gap = gapOf(machine);
-  if (gap === undefined) return;
+export function noteLoss(running: Process, machine: Machine, env: Environment): void {
+  const loss = lossOf(machine);
+  if (loss === undefined) return;
   const syncAgesMs: number[] = [];
   const command = {
     kind: 'note-lost-periods',
-    gaps: [gap],
+    losses: [loss],
     syncAgesMs,
     isTentative: false,
   } as const;
@@ -32,7 +32,7 @@ export function noteGap(running: Process, machine: Machine, env: Environment): v
       if (!machine.isReady) return round(left);
       running.host.command({ ...command, syncAgesMs: syncAgesMs.splice(0) }, () => {});
       if (left === 1) return;
-      for (const { index } of gap.writes ? [] : (operator?.world.cluster ?? [])) {
+      for (const { index } of loss.writes ? [] : (operator?.world.cluster ?? [])) {
         operator!.command(index, { kind: 'sync-ages' }, (reply) => {
           const ages = reply?.kind === 'response' && bodyOf(reply.response)['ages'];
           const ageMs = ages && (ages as Record<string, number>)[machine.id];
@@ -45,7 +45,7 @@ export function noteGap(running: Process, machine: Machine, env: Environment): v
   round(ROUNDS);
 }
 
-function gapOf(machine: Machine): Gap | undefined {
+function lossOf(machine: Machine): HostLoss | undefined {
   const { journal, disk, index, boot } = machine;
   if (journal === undefined) return undefined;
   const period = { id: `${index}-${boot}`, fromMs: 0, toMs: Math.floor(machine.now().wallMs) };

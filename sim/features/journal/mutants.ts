@@ -1,6 +1,6 @@
 // Mutants of the journal's replay.
 
-import type { Gap } from '../../../core/features/journal/lost-periods.ts';
+import type { HostLoss } from '../../../core/features/journal/lost-periods.ts';
 import { type Mutant, type Mutation, onInput } from '../../check/mutant.ts';
 import { SECOND } from '../../lib/clock.ts';
 import type { Decision, HostChange } from '../../plan/plan.ts';
@@ -101,7 +101,7 @@ export const MUTANTS: readonly Mutant[] = [
     seeds: 1,
     options: { nodes: 1, clients: 2, journal: 1, safetySecs: 40 },
     script: [ORDER, restore('renamed')],
-    build: withGapWrites(new Map()),
+    build: withHostLossWrites(new Map()),
   },
   {
     name: 'stores a gap that peers have filled',
@@ -110,15 +110,15 @@ export const MUTANTS: readonly Mutant[] = [
     seeds: 1,
     options: { nodes: 2, clients: 2, journal: 1, safetySecs: 40, ownershipTtlSecs: 10 },
     script: [ORDER, restore('renamed')],
-    build: withGapWrites(undefined),
+    build: withHostLossWrites(undefined),
   },
 ];
 
-function withGapWrites(writes: Gap['writes']): Mutation {
+function withHostLossWrites(writes: HostLoss['writes']): Mutation {
   return onInput((input) => {
     if (input.kind !== 'command' || input.command.kind !== 'note-lost-periods') return input;
-    const gaps = input.command.gaps.map((gap) => ({ ...gap, writes }));
-    return { ...input, command: { ...input.command, gaps } };
+    const losses = input.command.losses.map((loss) => ({ ...loss, writes }));
+    return { ...input, command: { ...input.command, losses } };
   });
 }
 

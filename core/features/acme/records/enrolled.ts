@@ -4,6 +4,8 @@
 import { registerMember } from '../../../crdt/fields.ts';
 import type { Draft } from '../../../crdt/record.ts';
 import { object, string } from '../../../crdt/shape.ts';
+import { toId } from '../../../lib/id.ts';
+import type { Primitives } from '../../../lib/primitives.ts';
 
 /** The protocol and the credential. An account has those of its first certificate. */
 export const ENROLLMENTS = ['est-password', 'est-certificate', 'est-token', 'login'] as const;
@@ -15,6 +17,8 @@ export type Workload = {
   readonly issuer: string;
   readonly subject: string;
 };
+
+type Hashes = Pick<Primitives, 'sha256'>;
 
 const isWorkload = object({ profile: string, issuer: string, subject: string });
 
@@ -31,4 +35,12 @@ export function enrollmentOf(record: Draft): Enrollment | undefined {
 export function workloadOf(record: Draft): Workload | undefined {
   const stored = registerMember(record, 'made', 'workload');
   return isWorkload(stored) ? stored : undefined;
+}
+
+export function workloadAccountId(hashes: Hashes, { profile, issuer, subject }: Workload): string {
+  return enrolledAccountId(hashes, ['token', profile, issuer, subject]);
+}
+
+export function enrolledAccountId(hashes: Hashes, parts: readonly string[]): string {
+  return toId(hashes.sha256(`keyless/${JSON.stringify(parts)}`).subarray(0, 20));
 }

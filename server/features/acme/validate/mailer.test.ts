@@ -156,6 +156,8 @@ test('only a reply about the mailbox is blamed on the recipient', async () => {
   for (const [reply, kind] of [
     ['550 5.1.1 <ops@a.test>: Recipient address rejected: User unknown', 'recipient'],
     ['552 5.2.2 Mailbox full', 'recipient'],
+    ['550 5.4.1 Recipient address rejected: Access denied', 'recipient'],
+    ['550 5.4.1 Relay Access Denied', 'setup'],
     ['554 5.7.1 <ops@a.test>: Relay access denied', 'setup'],
     ['550 5.1.8 <ca@a.test>: Sender address rejected', 'setup'],
     ['550 relay not permitted', 'setup'],

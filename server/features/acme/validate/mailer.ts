@@ -114,6 +114,8 @@ function mailError(error: unknown): MailError {
 function isAboutMailbox(response: string): boolean {
   // RFC 3463 §3.2 and §3.3; 5.1.10 is from RFC 7505.
   const status = /^\d{3}[ -](5\.\d+\.\d+)/.exec(response)?.[1];
+  // Exchange Online's reply for an unknown mailbox, and also for relaying.
+  if (status === '5.4.1') return !/relay/i.test(response);
   if (status !== undefined) return /^5\.(?:1\.(?:[1-46]|10)|2\.\d+)$/.test(status);
   return /^55[0-3]/.test(response) && !/relay|sender|authenticat/i.test(response);
 }

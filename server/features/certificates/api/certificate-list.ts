@@ -67,7 +67,7 @@ async function list(
   const needsSuggestions = suggest && exactName !== undefined && items.length === 0;
   // `akamu cert export` writes items with `pem` to its archive, where coverage would go stale.
   const marked = search.pem ? items : await withCoverageGaps(items, coverageGaps);
-  const lostPeriods = search.after === undefined ? await journal.losses.notePeriods(node) : [];
+  const lostPeriods = search.after === undefined ? await journal.losses.periods(node) : [];
   const page = {
     items: await withRequesters(reader, marked, cas),
     next,

@@ -10,7 +10,7 @@ import { BadRequest } from '../../../api/shape.ts';
 import { findAuthority, issuerStandings } from '../../ca/issuers.ts';
 import { showCertificate } from '../queries/certificates.ts';
 import { addressFilter } from '../queries/clients.ts';
-import { findHolder } from '../queries/devices.ts';
+import { findHolder, subjectAccounts } from '../queries/devices.ts';
 import { SharedHitCache } from '../queries/hit-cache.ts';
 import { withRequester } from '../queries/requesters.ts';
 import { findSameHolder } from '../queries/same-holder.ts';
@@ -121,7 +121,12 @@ export const CERTIFICATE_ROUTES = [
         const sameKey = await findSameKey(reader, record, Date.now(), cas);
         const sameHolder = await findSameHolder(reader, record, Date.now(), cas);
         const holder = await findHolder(reader, config(), record, cas);
-        return { ...sameHolder, ...(sameKey && { sameKey }), ...holder };
+        return {
+          ...sameHolder,
+          ...(sameKey && { sameKey }),
+          ...holder,
+          ...subjectAccounts(config(), record),
+        };
       });
       return found(lookup, UNKNOWN);
     },

@@ -31,6 +31,10 @@ export async function resolveTarget(
   context: Context,
 ): Promise<Target> {
   const file = operatorPath(context, text);
+  if (/^[^/]+@[^/]+$/.test(text) && !existsSync(file)) {
+    const fix = `to select certificates by address, use --exact-name ${shellWord(text)} with akamu cert list or akamu cert revoke`;
+    throw new UsageError({ problem: `${quote(text)} is no serial number or file`, fix });
+  }
   if (serialOf(text) === undefined) return { file };
   const serial = await fullSerial(server, text);
   if (!mayMeanFile(text, file)) return { serial };

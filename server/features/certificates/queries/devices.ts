@@ -6,6 +6,7 @@ import { isGrantInForce } from '../../../../core/features/acme/accounts/grant.ts
 import {
   enrollmentOf,
   NO_KEY,
+  workloadAccountId,
   workloadOf,
 } from '../../../../core/features/acme/records/enrolled.ts';
 import { ACCOUNT, COMPROMISED_KEY, EAB } from '../../../../core/features/acme/records/kinds.ts';
@@ -42,6 +43,16 @@ export async function findHolder(
   if (holder.device === undefined) return { ...holder, enrollment };
   const reports = await loadRecords(reader, COMPROMISED_KEY.name, [spkiHash]);
   return { enrollment, device: { ...holder.device, hasCompromisedKey: reports.size > 0 } };
+}
+
+/** The accounts that the subject of a token or a login has, or would get, in its issuer's sections. */
+export function subjectAccounts({ tokens }: Config, certificate: StoredRecord) {
+  const workload = workloadOf(certificate);
+  if (workload === undefined) return {};
+  const sections = [...tokens].filter(([, { issuer }]) => issuer === workload.issuer);
+  return {
+    accounts: sections.map(([profile]) => workloadAccountId({ sha256 }, { ...workload, profile })),
+  };
 }
 
 /** Empty unless the account has enrolled. */

@@ -8,7 +8,7 @@ import {
   NAME_FIELDS,
   TERMS,
 } from '../../../../core/features/acme/records/search-terms.ts';
-import { closest } from '../../../../core/lib/suggest.ts';
+import { closest, nearest } from '../../../../core/lib/suggest.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { findDistinctTerms } from '../../../../io/store/sql/distinct-terms.ts';
 import { loadRecords } from '../../../api/find.ts';
@@ -55,7 +55,10 @@ async function similarTerms(reader: Reader, text: string): Promise<readonly stri
   }
   const values = [...found].sort();
   const containing = values.filter((value) => value.includes(text));
-  return [...new Set([...closest(text, values), ...containing])].slice(0, MAX_LOOKUPS);
+  // Colleagues share a domain, which must not make their addresses similar.
+  const mailbox = (name: string) => name.replace(/@.*/, '');
+  const typos = closest(text, values).filter((value) => nearest(mailbox(text), [mailbox(value)]));
+  return [...new Set([...typos, ...containing])].slice(0, MAX_LOOKUPS);
 }
 
 /** Each pattern leaves out one part. Smaller parts tell apart the many names of one domain. */

@@ -17,7 +17,7 @@ const MAX_LISTED = 5;
 /** For each name. The newest certificate need not be the last to expire. */
 const MAX_CERTIFICATES = 20;
 /** A rule should refuse some people. This many in a row suggests that it refuses everyone. */
-const MIN_PEOPLE = 3;
+const MIN_REFUSED_PEOPLE = 3;
 const MESSAGES = {
   'unknown-accounts': 'Clients with an unknown account cannot renew',
   'requests-denied': 'Clients were denied in the last day, and have not succeeded since',
@@ -58,7 +58,7 @@ export const CLIENT_CHECK = check({
 function withoutRoutineLogins(requests: readonly RefusedRequest[]): readonly RefusedRequest[] {
   const people = new Set(requests.flatMap(({ subject }) => subject ?? []));
   return requests.filter(({ step, isAuthenticated, subject }) => {
-    return subject ? people.size >= MIN_PEOPLE : step !== 'login' || isAuthenticated;
+    return subject ? people.size >= MIN_REFUSED_PEOPLE : step !== 'login' || isAuthenticated;
   });
 }
 

@@ -6,7 +6,7 @@ import { runCommand } from '../../../cli/testing/command.ts';
 import { fixSuite, singleNode } from '../../../testing/fixes.ts';
 import type { FileNode } from '../../cluster/testing/file-node.ts';
 import { akamu, json, withEst } from '../../enrollment/testing/device.ts';
-import { JANE, logIn, peopleSettings, unpack } from '../../enrollment/testing/person.ts';
+import { begin, end, JANE, peopleSettings, unpack } from '../../enrollment/testing/person.ts';
 
 const test = fixSuite();
 const provider = new FaultyProvider();
@@ -15,14 +15,16 @@ test.before(() => provider.start());
 test.after(() => provider.close());
 
 async function start(): Promise<FileNode> {
-  const settings = `[tls]\nenabled = false\n${peopleSettings(provider.issuer)}`;
+  const settings = `[tls]\nenabled = false\n${peopleSettings(provider.issuer)}${peopleSettings(provider.issuer, 'wifi')}`;
   return (await withEst(await singleNode(), settings)).start();
 }
 
 /** Returns the serial number. */
-async function logInAs(node: FileNode, sub: string, user: string): Promise<string> {
+async function logInAs(node: FileNode, sub: string, user: string, profile = 'staff') {
   provider.faults = { claims: { ...JANE, sub, email: `${user}@example.com` }, userInfo: { sub } };
-  return unpack(await logIn(node)).leaf.serialNumber.toLowerCase();
+  return unpack(
+    await end(node, await begin(node, `/login/${profile}`)),
+  ).leaf.serialNumber.toLowerCase();
 }
 
 async function selected(node: FileNode, user: string, ...more: string[]): Promise<string[]> {
@@ -47,6 +49,13 @@ test("an address selects its person's certificates under earlier and later addre
   assert.not.match(err, /deactivate|john/);
 });
 
+test('an address also selects what its person has from a login that never had it', async () => {
+  const node = await start();
+  const serials = [await logInAs(node, '1', 'jane.doe', 'wifi'), await logInAs(node, '1', 'jane')];
+  await logInAs(node, '2', 'john', 'wifi');
+  assert.equal(await selected(node, 'jane'), serials.sort());
+});
+
 test('an address that has passed to a new person selects no other certificate of the earlier one', async () => {
   const node = await start();
   const earlier = await logInAs(node, '1', 'jane');
@@ -55,6 +64,15 @@ test('an address that has passed to a new person selects no other certificate of
   assert.equal(await selected(node, 'jane'), [earlier, ...later].sort());
   const { err } = await node.run('cert', 'revoke', '--exact-name', JANE.email, '--dry-run');
   assert.match(err, /not selected: 1 valid certificate of another login.*jane\.roe@/s);
+});
+
+test('a mistyped address suggests no colleague, and a whole one is no serial number', async () => {
+  const node = await start();
+  for (const user of ['jane', 'keep']) await logInAs(node, user, user);
+  const { err } = await node.run('cert', 'revoke', '--exact-name', 'jnae@example.com', '--yes');
+  assert.match(err, 'jane@example.com');
+  assert.not.match(err, 'keep@');
+  assert.match((await node.run('cert', 'revoke', JANE.email)).err, `--exact-name ${JANE.email}`);
 });
 
 test('account deactivate names the holder, and asks only at a terminal', async () => {

@@ -87,14 +87,26 @@ export async function fetchRenamed(server: AdminServer, context: Context, query:
   if (!exactName?.includes('@') || account !== undefined || renewal !== undefined) return [];
   const { items } = await fetchFound(server, 'GET /admin/certs', { exactName }, MAX_REVOKED);
   const logins = items.filter(({ person }) => person).sort((a, b) => b.issuedMs - a.issuedMs);
-  const { issuer, subject } = logins[0]?.person ?? {};
-  const named = new Set(items.map(({ serial }) => serial));
+  if (logins[0] === undefined) return [];
+  const { serial, person } = logins[0];
+  const holder = await callRoute(
+    server,
+    'GET /admin/certs/{serial}/same-holder',
+    { serial },
+    'items',
+  );
+  // A section may have been removed since.
+  const own = logins.filter(
+    (each) => each.person!.issuer === person!.issuer && each.person!.subject === person!.subject,
+  );
+  const accounts = new Set([...(holder.accounts ?? []), ...own.map((each) => each.account)]);
+  const named = new Set(items.map((each) => each.serial));
   const renamed: CertificateItem[] = [];
-  for (const [id, [login]] of Map.groupBy(logins, (item) => item.account)) {
+  for (const id of accounts.union(new Set(logins.map((each) => each.account)))) {
     const search = { ...query, exactName: undefined, account: id };
     const live = (await fetchLive(server, search, MAX_REVOKED)).items;
-    if (login!.person!.issuer === issuer && login!.person!.subject === subject) {
-      renamed.push(...live.filter(({ serial }) => !named.has(serial)));
+    if (accounts.has(id)) {
+      renamed.push(...live.filter((each) => !named.has(each.serial)));
       continue;
     }
     const missed = describeMissed(live, named);

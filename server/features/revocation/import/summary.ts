@@ -32,7 +32,7 @@ export class Summary {
   holds = 0;
   /** The number of CRLs that were accepted. */
   crls = 0;
-  /** `caveat` says why a CRL covers no certificate. */
+  /** `caveat` says why a CRL vouches for no certificate that it does not list. */
   readonly crlFiles: { file: string; signedMs: number; caveat?: string }[] = [];
   readonly parentCrls: { file: string; issuer: string }[] = [];
   readonly indexFiles: { file: string; lines: number; imported: number }[] = [];
@@ -122,7 +122,8 @@ function sourceLines({ crlFiles, parentCrls, indexFiles }: Summary): readonly st
       return `read ${file}: ${pluralize(lines, 'line')}, ${pluralize(imported, 'new revocation')}`;
     }),
     ...crlFiles.map(({ file, signedMs, caveat }) => {
-      const note = caveat === undefined ? '' : `; it covers no certificate, because ${caveat}`;
+      const note =
+        caveat === undefined ? '' : `; it vouches for no other certificate, because ${caveat}`;
       return `read ${file}: revocations as of ${formatSecond(signedMs)}${note}`;
     }),
     ...parentCrls.map(({ file, issuer }) => `read ${file}: the CRL of the parent ${issuer}`),

@@ -32,7 +32,7 @@ export function lostPeriods(): Checker {
       const { journal, disk } = world.nodes[node]!;
       if (journal === undefined || journal.isMissing) return undefined;
       world.judged();
-      const key = { kind: LOST_PERIOD.name, id: input.command.gaps[0]!.id };
+      const key = { kind: LOST_PERIOD.name, id: input.command.losses[0]!.id };
       const hasAll = [...journal.written].every(([origin, seq]) => seenSeq(disk, origin) >= seq);
       if (hasAll && after(key) && !before(key))
         return nodeFinding(world, NOT_STORED, node, 'stores a period that its peers have filled');

@@ -136,5 +136,8 @@ export const SAME_HOLDER = s.object('SameHolder', "The holder's other valid cert
     ),
   ),
   sameKey: s.optional(SAME_KEY),
+  accounts: s.optional(
+    s.texts("For a token or a login: its subject's account ID for each profile."),
+  ),
   ...ENROLLED,
 });
