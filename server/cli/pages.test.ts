@@ -81,12 +81,13 @@ function merge(base: unknown, added: unknown): unknown {
  * The errors and warnings once a reader has added `snippet` to the file that `init` writes. A snippet
  * that starts with a path is a whole file.
  */
-function checkSnippet(snippet: string): readonly string[] {
+function checkSnippet(snippet: string, earlier = ''): readonly string[] {
   const parts = snippet
     .replaceAll(/^# In \[+([\w.]+)\]+:$/gm, '[$1]')
     .split('# At the end of the file:');
   const base = snippet.startsWith('# /') ? '' : STARTER;
-  const text = stringify([base, ...parts].map((part) => parse(part)).reduce<unknown>(merge, {}));
+  const tables = [base, earlier, ...parts].map((part) => parse(part));
+  const text = stringify(tables.reduce<unknown>(merge, {}));
   const read = readConfig(text, 'akamu.toml', 'none');
   const found = read.ok ? collectWarnings({ ...read, text, file: 'akamu.toml' }) : read.errors;
   return found.map(({ message }) => message);
@@ -101,11 +102,15 @@ test('a snippet fails if it adds a CA by accident, or names a port that init doe
 
 test('every config snippet in the docs can be added to the file that init writes', () => {
   const shown = TEXTS.flatMap(([page, text]) => {
-    return blocksOf(text, 'toml').map((block) => [page, block] as const);
+    // That page's first snippet has the CA and the section that the others use.
+    const [first] = page === 'docs/topics/people.md' ? blocksOf(text, 'toml') : [];
+    return blocksOf(text, 'toml').map(
+      (block) => [page, block, block === first ? '' : first] as const,
+    );
   });
   assert.ok(shown.length > 15, 'they were found');
-  const wrong = shown.flatMap(([page, block]) => {
-    return checkSnippet(block).map((message) => `${page}: ${message}`);
+  const wrong = shown.flatMap(([page, block, earlier]) => {
+    return checkSnippet(block, earlier).map((message) => `${page}: ${message}`);
   });
   assert.equal(wrong, []);
 });

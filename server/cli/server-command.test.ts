@@ -35,7 +35,10 @@ function answering(status: number, body: object): Server {
 test('server responses are escaped in both text and JSON output', async () => {
   const answers: [args: string[], body: object][] = [
     [['eab', 'revoke', 'x'], { kid: EVIL, usedBy: EVIL, changed: true }],
-    [['account', 'deactivate', 'x'], { account: EVIL, status: EVIL, changed: true }],
+    [
+      ['account', 'deactivate', 'x'],
+      { id: EVIL, contact: [EVIL], account: EVIL, status: EVIL, changed: true },
+    ],
     [['revoke', 'ab'], { serial: EVIL, names: [EVIL], reason: 0, revokedMs: 0, changed: false }],
     [['reload'], { ok: true, file: EVIL, changed: { [`log.${EVIL}`]: EVIL }, needRestart: [EVIL] }],
     [

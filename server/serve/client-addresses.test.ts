@@ -15,10 +15,11 @@ import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
 import { FaultyProvider } from '../../tools/rig/faulty-provider.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { ApiClient, Coverage } from '../api/testing/api-client.ts';
+import { configAt } from '../cli/testing/node-directory.ts';
 import { ClientOutcomes } from '../features/client-health/outcomes/outcomes.ts';
 import { FileNode } from '../features/cluster/testing/file-node.ts';
 import { Turns } from '../features/enrollment/login/turns.ts';
-import { certificatesIn, Device } from '../features/enrollment/testing/device.ts';
+import { Device } from '../features/enrollment/testing/device.ts';
 import { hostProof } from '../features/operators/host-proof.ts';
 import type { Listeners } from '../http/listeners.ts';
 import { CHANNELS, describeVisit, type Visit } from '../http/testing/client-addresses.ts';
@@ -43,16 +44,12 @@ const site = new VisitedNode();
 /** A node in a cluster, and its caller. */
 let member: FileNode;
 let caller: Visitor;
-const revoked = new Device('revoked.net.test');
 
 test.before(async () => {
   await provider.start();
   await site.start(provider);
   member = await FileNode.create(`listen_addr = "127.0.0.1:${await freeStablePort()}"`);
   caller = new Visitor((await member.start()).listeners);
-  const { body, ...rest } = await site.enroll(undefined, revoked);
-  [revoked.certificate] = certificatesIn({ ...rest, body, rawHeaders: [] });
-  await site.admin(site.tokens.administrator, 'revoke', { serial: revoked.serial });
 });
 test.after(async () => {
   site.visitor?.close();
@@ -193,7 +190,9 @@ test('without record_clients, only logins, denials and client health have an add
 });
 
 test('a connection that fails before its first request is recorded with its address', async () => {
-  const identity = { cert: revoked.certificate!.toString(), key: revoked.key.toPem() };
+  // The site does not trust the other node's CA.
+  const { certFile, keyFile } = configAt(member.file).ca[0]!;
+  const identity = { cert: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
   const direct = CHANNELS['directly, with a forged header']!;
   for (const visit of [...direct, ...CHANNELS['with a PROXY protocol header']!]) {
     skipTime(HOUR_MS);

@@ -10,6 +10,7 @@ import {
   sampleOf,
 } from '../../../core/features/enrollment/name-template.ts';
 import { EDITABLE_CLAIMS } from '../../../core/lib/claims.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
 import { isConfidential } from '../../../io/http/secure-fetch.ts';
 import { OID } from '../../../io/pki/x509/oids.ts';
 import { quote } from '../../../io/printable.ts';
@@ -21,7 +22,13 @@ import type { SettingTable, Values } from '../../config/setting/setting.ts';
 import { type Violation, violation } from '../../config/violation.ts';
 import { CLIENT_SETTINGS } from '../../openid/settings.ts';
 import { isUsable } from '../ca/authority/leaves/purposes.ts';
-import { type NamedProfile, profilesIn, usagesOf } from '../ca/settings/profiles.ts';
+import { lifetimeSecs, type NamedProfile, profilesIn, usagesOf } from '../ca/settings/profiles.ts';
+import {
+  hostOf,
+  isForAnyMicrosoftTenant,
+  missingClaimOf,
+  PUBLIC_ISSUERS,
+} from './public-issuers.ts';
 
 const TOKENS = {
   issuer: {
@@ -137,40 +144,6 @@ const SECTIONS = {
   },
 } satisfies SettingTable;
 
-/** Issuers that sign tokens for anyone, and their claims that no one else can ever have. */
-const PUBLIC_ISSUERS: ReadonlyMap<string, readonly string[]> = new Map([
-  ['token.actions.githubusercontent.com', ['repository_owner_id', 'repository_id']],
-  ['gitlab.com', ['namespace_id', 'project_id']],
-]);
-
-const TERRAFORM = /^terraform_(organization_name|full_workspace|(project|workspace|stack)_id)$/;
-/**
- * More public issuers, with the claim to advise and the others that also identify a tenant, as
- * `sub` does. A key with a slash matches only that path. Without such a claim, a section refuses
- * every token, but it loads, because a backup may have it.
- */
-const TENANT_CLAIMS: ReadonlyMap<string, readonly [advised: string, others: RegExp]> = new Map([
-  ['accounts.google.com', ['sub', /^(hd|email|google\.compute_engine\.project_(id|number))$/]],
-  ['agent.buildkite.com', ['organization_id', /^(organization_slug|(pipeline|cluster|queue)_id)$/]],
-  [
-    'api.pulumi.com/oidc/v2',
-    ['https://pulumi.com/org_id', /^https:\/\/pulumi\.com\/(org|\w+_id)$/],
-  ],
-  ['app.terraform.io', ['terraform_organization_id', TERRAFORM]],
-  ['app.eu.terraform.io', ['terraform_organization_id', TERRAFORM]],
-  ['identity.depot.dev', ['org_id', /^repository(_id|_owner|_owner_id)?$/]],
-  ['login.app.env0.com', ['organizationId', /^(organization|(project|template|environment)Id)$/]],
-  ['oidc.circleci.com/', ['oidc.circleci.com/org-id', /^oidc\.circleci\.com\/project-id$/]],
-  ['oidc.codefresh.io', ['account_id', /^(account_name|pipeline_id)$/]],
-  ['scalr.io', ['sub', /^scalr_(account_name|(account|environment|workspace)_id)$/]],
-]);
-/** Microsoft's tenant of all personal accounts. */
-const PERSONAL_TENANT = '9188040d-6c67-4c5b-b112-36a304b66dad';
-
-/** Microsoft's issuers for any tenant, and for personal accounts. */
-const ENTRA_HOST = /^(login|sts)\.(partner\.)?(microsoft(online)?|windows|chinacloudapi)\.\w+$/;
-const ANY_TENANT = ['common', 'organizations', 'consumers', '{tenantid}', PERSONAL_TENANT];
-
 /** A warning that fails `config check`. The file still loads, because a backup may have it. */
 export const BLOCKS = { blocksClients: true, reportedAs: 'warning' } as const;
 
@@ -195,7 +168,7 @@ export function tokenRules({ tokens }: Config): ReadonlyMap<string, TokenRule> {
     const credential = isForPeople(section) ? 'login' : 'token';
     const claims = new Map([...section.claims].map(([claim, value]) => [claim, [value].flat()]));
     const names = section.names.flatMap(validTemplate);
-    const missingClaim = missingClaimOf(section);
+    const missingClaim = missingClaimOf(section.issuer, section.claims);
     return [profile, { credential, issuer, audience, claims, names, missingClaim }] as const;
   });
   return new Map(rules);
@@ -206,7 +179,13 @@ export function isForPeople(section: TokenConfig | undefined): section is LoginC
 }
 
 export function sectionWarnings(config: Config): readonly Violation[] {
-  const checks = [tenantWarnings, wildcardWarnings, paddingWarnings, profileWarnings];
+  const checks = [
+    tenantWarnings,
+    wildcardWarnings,
+    paddingWarnings,
+    profileWarnings,
+    reminderWarnings,
+  ];
   return [listenerWarnings, ...checks.map(forEachSection)].flatMap((check) => check(config));
 }
 
@@ -313,32 +292,8 @@ function validTemplate(text: string): readonly NameTemplate[] {
   return reading.ok ? [reading.value] : [];
 }
 
-function hostOf(issuer: string): string {
-  return (URL.canParse(issuer) ? new URL(issuer).hostname : issuer).replace(/\.$/, '');
-}
-
-function isForAnyMicrosoftTenant(issuer: string): boolean {
-  const host = hostOf(issuer);
-  const isShared = issuer.split('/').some((part) => ANY_TENANT.includes(part.toLowerCase()));
-  return host === 'login.live.com' || (ENTRA_HOST.test(host) && isShared);
-}
-
-/** The claim to add, if the issuer signs tokens for anyone and no claim identifies a tenant. */
-function missingClaimOf({ issuer, claims }: TokenConfig): string | undefined {
-  const url = issuer.includes('://') ? issuer : `https://${issuer}`;
-  const known = isForAnyMicrosoftTenant(url)
-    ? (['sub', /^[ot]id$/] as const)
-    : (TENANT_CLAIMS.get(hostOf(url)) ?? TENANT_CLAIMS.get(hostOf(url) + URL.parse(url)?.pathname));
-  if (known === undefined) return undefined;
-  const [advised, others] = known;
-  const identifies = ([claim, values]: [string, string | readonly string[]]) =>
-    (claim === 'sub' || claim === advised || others.test(claim)) &&
-    ![values].flat().some((each) => each.toLowerCase() === PERSONAL_TENANT);
-  return [...claims].some(identifies) ? undefined : advised;
-}
-
 function tenantWarnings(name: string, section: TokenConfig): readonly Violation[] {
-  const claim = missingClaimOf(section);
+  const claim = missingClaimOf(section.issuer, section.claims);
   if (claim === undefined) return [];
   const message = `[tokens.${name}] refuses every token, because ${NO_TENANT}`;
   const fix = `also require the claim "${claim}", with its exact value`;
@@ -382,6 +337,30 @@ function profileWarnings(name: string, section: TokenConfig, config: Config): re
   // People may log in only for S/MIME.
   const severity = !purposes.includes(OID.emailProtection) && BLOCKS;
   return [{ paths, message, fix: 'add "client_auth" to the profile\'s eku', ...severity }];
+}
+
+function reminderWarnings(
+  name: string,
+  section: TokenConfig,
+  config: Config,
+): readonly Violation[] {
+  const { remindDays, names } = section;
+  if (remindDays === undefined) return [];
+  const path = ['tokens', name, 'remind_days'];
+  if (!isForPeople(section) || !names.some((each) => each.startsWith('email:'))) {
+    const fix = 'remove remind_days, or set client_secret and an "email:" name';
+    return blocking(path, 'reminders need a login that certifies an email address', fix);
+  }
+  if (config.notices.smtpUrl === undefined || config.notices.mailFrom === undefined)
+    return blocking(
+      path,
+      'reminders need a mail server',
+      'set smtp_url and mail_from in [notices]',
+    );
+  if (2 * remindDays * DAY_MS <= lifetimeSecs(config, profileOf(config, name).profile) * 1000)
+    return [];
+  const fix = "lower it, or raise the profile's validity_days";
+  return blocking(path, "remind_days is more than half of a certificate's lifetime", fix);
 }
 
 function blocking(path: Path, message: string, fix: string): readonly Violation[] {

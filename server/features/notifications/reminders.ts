@@ -12,7 +12,7 @@ import type { OperatorSide } from '../../node/engine.ts';
 import type { ClusterTask, JobContext } from '../../node/jobs.ts';
 import { MailError, sendMail } from '../acme/validate/mailer.ts';
 import { reminderMail } from './message.ts';
-import { hasReminders } from './settings.ts';
+import { reminderDays } from './settings.ts';
 
 const FIRST_PAUSE_MS = 15_000;
 const MAX_PAUSE_MS = 5 * 60_000;
@@ -58,11 +58,15 @@ export function reminderTask(context: Pick<JobContext, 'config' | 'tlsFor'>): Cl
     const [retry] = retries.values();
     if (retry) throw new Error(retry.reason);
   };
-  return { what: 'send reminders', isWanted: async () => hasReminders(context.config()), run };
+  return {
+    what: 'send reminders',
+    isWanted: async () => reminderDays(context.config()).length > 0,
+    run,
+  };
 }
 
-async function findDue(node: OperatorSide, { tokens }: Config): Promise<readonly Reminder[]> {
-  const leads = [...tokens].map(([name, { remindDays = 0 }]) => [name, remindDays * DAY_MS]);
+async function findDue(node: OperatorSide, config: Config): Promise<readonly Reminder[]> {
+  const leads = reminderDays(config).map(([name, days]) => [name, days * DAY_MS]);
   const leadsMs = Object.fromEntries(leads);
   for (;;) {
     const skewedPeers = node.cluster?.calls.skewedPeers ?? [];

@@ -4,8 +4,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { readConfig } from '../../testing/config.ts';
+import { sectionWarnings } from '../enrollment/settings.ts';
 import { peopleSettings } from '../enrollment/testing/person.ts';
-import { settings } from './settings.ts';
+import { reminderDays, settings } from './settings.ts';
 
 test('the URLs of channels can come from a file or an environment variable', () => {
   const file = join(tempDir(), 'smtp');
@@ -38,7 +39,7 @@ test('remind_days may be half the lifetime, and needs no mail_to', () => {
   );
 });
 
-test('remind_days is refused where reminders could not work', () => {
+test('remind_days fails config check where reminders could not work, but the file loads', () => {
   const mistakes = [
     ['remind_days = 15', 'remind_days = 16', 'more than half'],
     ['validity_days = 30', 'validity_secs = 86400', 'more than half'],
@@ -49,8 +50,10 @@ test('remind_days is refused where reminders could not work', () => {
   ] as const;
   for (const [right, wrong, message] of mistakes) {
     const read = readConfig(REMINDERS.replace(right, wrong), 'test');
-    assert.not.ok(read.ok);
-    assert.match(JSON.stringify(read), message);
+    assert.ok(read.ok, message);
+    const failures = sectionWarnings(read.config).filter((each) => each.blocksClients);
+    assert.match(JSON.stringify(failures), message);
+    if (message.startsWith('need')) assert.equal(reminderDays(read.config), []);
   }
 });
 

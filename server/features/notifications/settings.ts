@@ -1,10 +1,8 @@
 // The settings of [notices]: email and webhook notifications for operators, and reminders.
 
-import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Config, Settings } from '../../config/config.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
 import { required, type Violation, violation } from '../../config/violation.ts';
-import { lifetimeSecs, profilesIn } from '../ca/settings/profiles.ts';
 import { isForPeople } from '../enrollment/settings.ts';
 
 const WEBHOOK_FORMATS = ['generic', 'slack', 'discord', 'teams', 'alertmanager'] as const;
@@ -98,12 +96,16 @@ declare module '../../config/config.ts' {
 
 export const settings: Settings = {
   groups: [{ order: 70, keys: SECTIONS }],
-  errors: [mailErrors, reminderErrors],
+  errors: [mailErrors],
   warnings: [mailWarnings],
 };
 
-export function hasReminders({ tokens }: Config): boolean {
-  return tokens.values().some(({ remindDays }) => remindDays !== undefined);
+/** `remind_days` by profile, wherever reminders can be sent. */
+export function reminderDays({ tokens, notices }: Config): readonly (readonly [string, number])[] {
+  if (notices.smtpUrl === undefined || notices.mailFrom === undefined) return [];
+  return [...tokens].flatMap(([name, section]) => {
+    return isForPeople(section) && section.remindDays ? [[name, section.remindDays] as const] : [];
+  });
 }
 
 function mailErrors({ notices: { smtpUrl, mailFrom, mailTo } }: Config): readonly Violation[] {
@@ -112,29 +114,9 @@ function mailErrors({ notices: { smtpUrl, mailFrom, mailTo } }: Config): readonl
   return required('notices', 'mail_to', 'email notifications', values);
 }
 
-function reminderErrors(config: Config): readonly Violation[] {
-  const { smtpUrl, mailFrom } = config.notices;
-  return [...config.tokens].flatMap(([name, section]) => {
-    const { remindDays, names } = section;
-    const profile = profilesIn(config).find((each) => each.name === name)?.profile;
-    if (remindDays === undefined || profile === undefined) return [];
-    const error = (message: string, fix: string) =>
-      violation([['tokens', name, 'remind_days']], message, fix);
-    if (!isForPeople(section) || !names.some((each) => each.startsWith('email:'))) {
-      const fix = 'remove remind_days, or set client_secret and an "email:" name';
-      return error('reminders need a login that certifies an email address', fix);
-    }
-    if (smtpUrl === undefined || mailFrom === undefined)
-      return error('reminders need a mail server', 'set smtp_url and mail_from in [notices]');
-    if (2 * remindDays * DAY_MS <= lifetimeSecs(config, profile) * 1000) return [];
-    const fix = "lower it, or raise the profile's validity_days";
-    return error("remind_days is more than half of a certificate's lifetime", fix);
-  });
-}
-
 function mailWarnings(config: Config): readonly Violation[] {
   const { smtpUrl, mailTo } = config.notices;
-  if (smtpUrl === undefined || mailTo.length > 0 || hasReminders(config)) return [];
+  if (smtpUrl === undefined || mailTo.length > 0 || reminderDays(config).length > 0) return [];
   const message = 'smtp_url is set, but there are no recipients';
   return violation([['notices', 'smtp_url']], message, 'set mail_to = ["ops@example.com"]');
 }
