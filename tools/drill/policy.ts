@@ -46,6 +46,11 @@ export function tokenSections(issuer: string, provider: string): Settings['token
   };
 }
 
+/** The sections of `[tokens]` that admit no one. */
+export function closedSections({ policy }: Settings): readonly string[] {
+  return policy.denied_names?.includes(OFFICE) ? ['clerks', 'pods'] : [];
+}
+
 export function isForbidden(settings: Settings, holder: Holder): boolean {
   const { policy, profiles, ca } = settings;
   const { domain, profile, usesSecondCa } = holder.traits;

@@ -46,7 +46,7 @@ test('remind_days fails config check where reminders could not work, but the fil
     [/smtp_url.*/, '', 'need a mail server'],
     [/mail_from.*/, '', 'need a mail server'],
     [/client_secret.*/, '', 'need a login'],
-    [/email:(\.\+|\{email:user\})@/g, 'dns:{sub}.', 'certifies an email address'],
+    [/email:(\.\+|\{email:user\})@/g, 'dns:www.', 'certifies an email address'],
   ] as const;
   for (const [right, wrong, message] of mistakes) {
     const read = readConfig(REMINDERS.replace(right, wrong), 'test');

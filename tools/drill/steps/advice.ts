@@ -62,6 +62,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
 
 /** The judge also leaves out what its own requests cause: see `Model.provoked`. */
 const NOT_FOLLOWED: Readonly<Record<string, string>> = {
+  'config-blocks-clients': 'the step that denies the names also allows them again',
   'disk-low': 'it depends on the machine',
   'no-notifications': 'no holder depends on notifications',
 };

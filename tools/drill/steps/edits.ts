@@ -79,7 +79,7 @@ export async function editNodes(
 ): Promise<void> {
   for (const node of site.nodes) {
     edit(node);
-    await node.run('config check');
+    await node.checkConfig();
     await node.restart();
   }
   model.noteEdit();
