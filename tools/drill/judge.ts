@@ -14,7 +14,7 @@ import {
 import type { Holder } from './holders/holder.ts';
 import type { Model, Path } from './model.ts';
 import type { Node } from './node.ts';
-import { closedSections, isForbidden } from './policy.ts';
+import { checkConfig, closedSections, isForbidden } from './policy.ts';
 import { ACCEPTED, issuerId, REVOKED, RelyingParty, type View, viewOf } from './relying-party.ts';
 import { Renewals } from './renewals.ts';
 import { clusterStatus, type Site } from './site.ts';
@@ -56,7 +56,7 @@ export class Judge {
   /** `config check` opens what a start would. It also fails for a revoked issuer, which can start. */
   async checkStart(): Promise<void> {
     if (this.#model.isHalted) return;
-    for (const node of this.#site.nodes) await node.checkConfig();
+    for (const node of this.#site.nodes) await checkConfig(node);
   }
 
   async #checkNodes(): Promise<void> {

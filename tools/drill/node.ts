@@ -11,7 +11,6 @@ import { ServerProcess } from '../rig/server-process.ts';
 import { TransientError } from '../rig/verdict.ts';
 import { type Certificate, readCertificate } from './certificate.ts';
 import type { Administrator } from './model.ts';
-import { closedSections } from './policy.ts';
 import type { Setup } from './sequence.ts';
 import { eventually, expect } from './violation.ts';
 
@@ -226,15 +225,6 @@ export class Node extends ServerProcess {
     const outcome = await this.attempt(line);
     expect(outcome.code === 0, 'the command succeeds', `akamu ${line}\n${outcome.text}`);
     return outcome;
-  }
-
-  /** It must fail for exactly the sections that the policy closes. */
-  async checkConfig(): Promise<void> {
-    const closed = closedSections(this.settings);
-    if (closed.length === 0) return void (await this.run('config check'));
-    const { code, text } = await this.attempt('config check');
-    const errors = [...text.matchAll(/: error: (?:\[tokens\.(\w+)\])?/g)].map(([, name]) => name);
-    expect(code !== 0 && `${errors.sort()}` === `${closed}`, 'only closed sections fail', text);
   }
 
   /** The caller goes on to follow the advice. */

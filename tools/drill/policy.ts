@@ -2,7 +2,8 @@
 // Never here: the product's own prediction, which the judge compares with this one.
 
 import type { Holder } from './holders/holder.ts';
-import type { Settings } from './node.ts';
+import type { Node, Settings } from './node.ts';
+import { expect } from './violation.ts';
 
 export const DOMAIN = 'drill.test';
 export const OFFICE: string = `office.${DOMAIN}`;
@@ -49,6 +50,16 @@ export function tokenSections(issuer: string, provider: string): Settings['token
 /** The sections of `[tokens]` that admit no one. */
 export function closedSections({ policy }: Settings): readonly string[] {
   return policy.denied_names?.includes(OFFICE) ? ['clerks', 'pods'] : [];
+}
+
+/** `config check` must fail for exactly those sections. */
+export async function checkConfig(node: Node): Promise<void> {
+  const closed = closedSections(node.settings);
+  const { code, text } = await node.attempt('config check');
+  const errors = [...text.matchAll(/: error: (?:\[tokens\.(\w+)\])?/g)].map(([, name]) => name);
+  const isRight =
+    closed.length === 0 ? code === 0 : code !== 0 && `${errors.sort()}` === `${closed}`;
+  expect(isRight, 'config check fails only for closed sections', text);
 }
 
 export function isForbidden(settings: Settings, holder: Holder): boolean {

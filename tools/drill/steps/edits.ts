@@ -9,6 +9,7 @@ import { readCertificate, readChain } from '../certificate.ts';
 import { certifyRequest, createSelfSigned, inDays, reissueRoot } from '../company.ts';
 import { type Model, SECOND_CA, SECOND_CA_PATH } from '../model.ts';
 import { CERT_FILE, KEY_FILE, type Node } from '../node.ts';
+import { checkConfig } from '../policy.ts';
 import { awaitRenewal, isRenewableAtCompany, laterExpiryMs } from './renewal.ts';
 import { awaitNewKey, isUnderCompany } from './rollover.ts';
 import type { Context, Step } from './step.ts';
@@ -79,7 +80,7 @@ export async function editNodes(
 ): Promise<void> {
   for (const node of site.nodes) {
     edit(node);
-    await node.checkConfig();
+    await checkConfig(node);
     await node.restart();
   }
   model.noteEdit();
