@@ -55,7 +55,8 @@ export const OIDC_MODELS: CommandModels = {
         if (needsUserInfo === undefined) return undefined;
         if (needsUserInfo) return refused('unavailable', 'UserInfo failed');
       }
-      const denial = refused('permission_denied', groups.length > 0 ? 'gives a role' : 'missing');
+      const phrase = groups.length > 0 ? 'gives a role' : 'missing';
+      const denial = refused('permission_denied', phrase, { hasNoRole: true });
       if (known === undefined) return denial;
       const ended = Math.max(nowMs, Number(known.fields['ended'] ?? 0) + 1);
       const events = [{ event: 'logged-out', operator: nameOf(known), id }];
