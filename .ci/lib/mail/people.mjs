@@ -16,7 +16,10 @@ appendFileSync(configFile, settings.replace(/validity_days = \d+/, 'validity_day
 execFileSync('akamu', ['reload'], { stdio: 'inherit' });
 
 for (const user of users) {
-  provider.faults = { claims: { ...JANE, sub: user, email: `${user}@example.com` }, userInfo: { sub: user } };
+  provider.faults = {
+    claims: { ...JANE, sub: user, email: `${user}@example.com` },
+    userInfo: { sub: user },
+  };
   const start = await fetch(`${baseUrl}/login/staff`);
   const link = /<a href="([^"]+)"/.exec(await start.text())[1].replaceAll('&amp;', '&');
   const query = new URLSearchParams(await (await fetch(link)).json());
