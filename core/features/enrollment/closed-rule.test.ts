@@ -23,7 +23,7 @@ const MAIL = 'email:{email:user}@a.test';
 const HOST = 'dns:{job}.a.test';
 const URI = 'uri:spiffe://a.test/{repo}/{job}';
 
-/** `open`, or why the section admits nobody. */
+/** `open`, or why the section refuses every token. */
 function verdict(text: string, section: Section): string {
   const { patterns = ['dns:.*', 'email:.*', 'uri:.*'], allowedAccounts = [] } = section;
   const allowed = { allowedIdentifiers: patterns, allowedAccounts, allowedBindings: [] };

@@ -26,7 +26,7 @@ export function closedSections(
       ? closedRuleReason(source, { name, profile }, rule)
       : "the CA certificate does not allow the profile's eku";
     if (reason === undefined) return [];
-    const message = `[tokens.${name}] admits nobody: ${reason}`;
+    const message = `[tokens.${name}] refuses every token, because ${reason}`;
     const fix = 'change its names or claims, its profile, or [policy]';
     return { paths: [['tokens', name, 'names']], message, fix, ...BLOCKS };
   });

@@ -322,7 +322,7 @@ function profileWarnings(name: string, section: TokenConfig, config: Config): re
   const { path, profile } = profileOf(config, name);
   const { purposes, keyUsages } = usagesOf(profile);
   if (!isUsable(purposes, keyUsages)) {
-    const message = `[tokens.${name}] admits nobody: the profile's key_usage suits none of its eku`;
+    const message = `[tokens.${name}] refuses every token, because the profile's key_usage suits none of its eku`;
     return blocking([...path, 'key_usage'], message, 'add "digital_signature"');
   }
   if (!isForPeople(section)) return [];

@@ -50,7 +50,7 @@ test('a section that the policy closes loads, but fails the check and is a findi
   const { node } = await setUp();
   const dns = 'names = ["dns:{repo}.ci.test"]';
   node.edit((text) => `${text.replace(/^names.*/m, dns)}\n[policy]\ndenied_names = ["ci.test"]\n`);
-  const reason = /\[tokens\.ci\] admits nobody: .*"ci\.test" is excluded/;
+  const reason = /\[tokens\.ci\] refuses every token, because .*"ci\.test" is excluded/;
   for (const command of [['reload'], ['status'], ['config', 'check']]) {
     const { out, err } = await node.run(...command);
     assert.match(`${out}${err}`.replace(/\s+/g, ' '), reason, command.join(' '));
@@ -58,7 +58,7 @@ test('a section that the policy closes loads, but fails the check and is a findi
   assert.is((await node.run('config', 'check')).code, 1);
   assert.is((await node.run('config', 'check', '--start-only')).code, 0);
   node.edit((text) => text.replace('["ci.test"]', '["x.ci.test"]'));
-  assert.not.match(await akamu(node, 'config', 'check'), 'nobody');
+  assert.not.match(await akamu(node, 'config', 'check'), 'refuses every token');
 });
 
 test("a public issuer's tokens are refused until a claim identifies the organization", async () => {
