@@ -5,7 +5,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Report } from '../../core/lib/event.ts';
 import type { Explanation } from '../../core/lib/explanation.ts';
 import { mayAct, type Role } from '../../core/lib/role.ts';
-import { type Refusal, refusal } from '../../core/runtime/result.ts';
+import { type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import type { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { SqliteInfo } from '../../io/store/store.ts';
@@ -72,6 +72,12 @@ export interface ServerSide {
   readonly version: string;
   /** Absent unless the node's database is SQLite. */
   readonly sqlite?: SqliteInfo;
+}
+
+/** The admin API as one caller sees it from within the server. It changes nothing. */
+export interface LocalApi {
+  /** `target` is a path with its query. With a method other than GET, it only checks the role. */
+  request(method: Method, target: string): Promise<Result>;
 }
 
 /** The caller, and any new session cookie for the browser. */

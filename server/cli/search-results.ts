@@ -6,7 +6,7 @@ import { wrap } from '../../io/printable.ts';
 import type { Page } from '../api/find.ts';
 import type { Api } from '../api/route.ts';
 import { parseTimeParameter } from '../api/search.ts';
-import { type AdminServer, callRoute } from './admin-client.ts';
+import { type AdminApi, callRoute } from './admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from './command.ts';
 import { columns, definitions, WIDTH } from './layout.ts';
 import { findServer, show } from './server-command.ts';
@@ -33,7 +33,7 @@ export async function search<Name extends Search>(
 
 /** Fetches at most `limit` results. */
 export async function fetchFound<Name extends Search>(
-  server: AdminServer,
+  server: AdminApi,
   name: Name,
   query: Api[Name]['input'],
   limit: number,
@@ -49,7 +49,7 @@ export async function fetchFound<Name extends Search>(
 
 /** Fetches each page when it is needed. */
 export async function* fetchPages<Name extends Search>(
-  server: AdminServer,
+  server: AdminApi,
   name: Name,
   query: Api[Name]['input'],
   limit: number = Infinity,

@@ -35,7 +35,7 @@ export const LIST_OPTIONS = {
     example: 'json',
     doc: `With csv, the response is a file of up to ${MAX_EXPORTED} certificates; limit and total are ignored.`,
   },
-  pem: optionalFlag(true, 'Add `pem`, `key`, `order` and `profile` to each certificate.'),
+  pem: optionalFlag(true, 'Add `pem`, `order` and `profile` to each certificate.'),
   total: optionalFlag(true, 'Also count the matches on all pages, up to a cap.'),
   suggest: optionalFlag(true, 'If `exactName` matches nothing, add `similarNames`.'),
 } as const;

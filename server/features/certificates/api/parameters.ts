@@ -61,9 +61,9 @@ export const CERTIFICATE_QUERY = {
     ),
     choices: CERTIFICATE_SOURCES,
   },
-  key: optionalText('hash', 'Filter by the SHA-256 hash of the public key (SPKI), in base64url.', {
+  key: optionalText('hash', 'Filter by the SHA-256 hash of the public key (SPKI), in base64url. Separate several with commas.', {
     value: 'HASH',
-    doc: 'Filter by public key hash, as shown by `akamu cert show`.',
+    doc: 'Filter by public key hash, as shown by `akamu cert show`. Separate several with commas.',
   }),
   ...CLIENT,
   state: stateFilter(

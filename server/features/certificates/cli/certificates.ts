@@ -7,7 +7,7 @@ import { SERIAL_DIGITS, serialDigits, serialOf, shortSerial } from '../../../../
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { formatDate, formatSecond, printable, quote, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
-import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import { type AdminApi, AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
   type OptionValues,
@@ -37,7 +37,7 @@ import type { CertificateDetails, CertificateItem } from '../queries/certificate
 import { findName } from '../queries/exact-name.ts';
 import { shownNames } from '../queries/names.ts';
 import { revocationText } from '../recall-text.ts';
-import { exactNameOption, ifSupported, type Query, warnAboutFilters } from './filters.ts';
+import { exactNameOption, type Query, warnAboutFilters } from './filters.ts';
 import { certificateNamedBy, fetchCertificate, mayMeanFile, serialFrom } from './serial.ts';
 
 export const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
@@ -117,23 +117,17 @@ async function latestFor(server: AdminServer, name: string, context: Context) {
     }
     return undefined;
   };
-  const exact = await ifSupported(search({ exactName: name }, exactNameOption(name)));
+  const exact = await search({ exactName: name }, exactNameOption(name));
   // This also finds a common name that is not the holder's own.
   return exact ?? search({ name }, `--name ${shellWord(printable(name))}`);
 }
 
 /** The matches that are neither revoked nor expired. Some clients still accept an untrusted one. */
-export async function fetchLive(
-  server: AdminServer,
-  query: Api['GET /admin/certs']['input'],
-  limit: number,
-) {
+export async function fetchLive(api: AdminApi, query: Query, limit: number) {
   const inState = (state: 'valid' | 'untrusted') =>
-    fetchFound(server, 'GET /admin/certs', { ...query, state }, limit);
+    fetchFound(api, 'GET /admin/certs', { ...query, state }, limit);
   const valid = await inState('valid');
-  // An earlier release lists them as valid.
-  const untrusted = await ifSupported(inState('untrusted'));
-  if (untrusted === undefined) return valid;
+  const untrusted = await inState('untrusted');
   return { items: [...valid.items, ...untrusted.items], next: valid.next ?? untrusted.next };
 }
 

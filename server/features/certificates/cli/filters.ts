@@ -27,10 +27,6 @@ const TEXT_FILTERS = [
   'recall',
 ] as const;
 const REVERSED = '--issued-after is later than --issued-before';
-const NO_EXACT_NAME = {
-  problem: 'the server does not support --exact-name',
-  fix: 'upgrade it, or select certificates by serial number',
-};
 const LIST_CAS = { fix: 'list the CAs with', command: 'akamu ca show' };
 
 /** Rejects a filter that matches no certificate of any period, unless it names a CA or an account. */
@@ -75,8 +71,7 @@ export async function warnAboutFilters(
     });
   }
   const ca = query.ca?.split('.', 1)[0];
-  // An older server may be unable to list its CAs.
-  if (ca === undefined || (await isConfigured(server, ca).catch(() => true))) return;
+  if (ca === undefined || (await isConfigured(server, ca))) return;
   warn(context, { problem: `unknown CA ${quote(ca)}`, ...LIST_CAS });
 }
 
@@ -89,11 +84,6 @@ export async function fetchFirst(
     if (items.length > 0) return items[0];
   }
   return undefined;
-}
-
-/** Undefined if the server rejects the search, as an older one does for a filter that it does not know. */
-export function ifSupported<T>(search: Promise<T>): Promise<T | undefined> {
-  return search.catch(ignoring(400));
 }
 
 /** Whether an issuer passes the filter --ca, which names a CA or one of its keys. */
@@ -115,14 +105,7 @@ async function unknownNameError(
   server: AdminServer,
   exactName: string,
 ): Promise<Explanation | undefined> {
-  try {
-    const first = await fetchFirst(server, { exactName });
-    // The match proves that the server has applied the filter.
-    if (first !== undefined) return first.matchedName ? undefined : NO_EXACT_NAME;
-  } catch (error) {
-    if (error instanceof AdminFailure && error.status === 400) return NO_EXACT_NAME;
-    throw error;
-  }
+  if (await fetchFirst(server, { exactName })) return undefined;
   const query = { exactName, suggest: true };
   const { similarNames = [] } = await callRoute(server, 'GET /admin/certs', query, 'items');
   const problem = `no certificate has the name ${quote(exactName)}`;

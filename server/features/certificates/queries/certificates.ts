@@ -209,10 +209,10 @@ export async function showCertificate(
 
 function contents(
   record: StoredRecord,
-): Pick<CertificateDetails, 'profile' | 'order' | 'key' | 'pem'> {
-  const { order, profile, spkiHash, der } = certificateSpec(record);
+): Pick<CertificateDetails, 'profile' | 'order' | 'pem'> {
+  const { order, profile, der } = certificateSpec(record);
   const pem = toPem('CERTIFICATE', Buffer.from(der, 'base64'));
-  return { ...(profile !== undefined && { profile }), order, key: spkiHash, pem };
+  return { ...(profile !== undefined && { profile }), order, pem };
 }
 
 /** The conditions on `search_terms t` for the parts of a search that the index can answer. */
@@ -235,20 +235,22 @@ async function sourceOf(reader: Reader, search: CertificateSearch): Promise<read
     ...(source === 'server' ? [TERMS.account + SERVER] : []),
     ...(source === 'manual' ? [TERMS.account + MANUAL] : []),
     ...(account === undefined ? [] : [TERMS.account + account]),
-    ...(key === undefined ? [] : [TERMS.key + key]),
     ...(address === undefined ? [] : [TERMS.address + address]),
     ...(recall === undefined ? [] : [TERMS.recall + recall]),
     ...(group === undefined ? [] : termsOfGroup(group, state === 'revoked')),
     ...(state === 'revoked' ? [TERMS.revoked] : []),
   ];
+  const keys = [...new Set(key?.split(','))].map((each) => TERMS.key + each);
+  const isByName = (name ?? exactName) !== undefined;
   const first =
     name !== undefined
       ? await resolveTerms(reader, [TERMS.name, TERMS.commonName], withoutType(name))
       : exactName !== undefined
         ? candidatesFor(exactName)
-        : { sql: 't.term = ?', values: [exact.shift() ?? TERMS.ends] };
-  const rest = exact.map((term) => ({ sql: hasTerm('?'), values: [term] }));
-  return [first, ...rest];
+        : oneOf('t.term', key === undefined ? [exact.shift() ?? TERMS.ends] : keys);
+  const rest = (isByName && key ? [keys] : []).concat(exact.map((term) => [term]));
+  const hasAny = (values: readonly string[]) => ({ sql: values.map(() => hasTerm('?')).join(' OR '), values });
+  return [first, ...rest.map(hasAny)];
 }
 
 /** A subgroup needs its group's term too: 0.6 leaves the subgroup's behind when it prunes. */
@@ -349,7 +351,7 @@ function itemOf(
   recall: CertificateRecall | undefined,
   issuers: readonly IssuerStanding[] = [],
 ): CertificateItem {
-  const { notBeforeMs, notAfterMs, account, operator, ca } = certificateSpec(record);
+  const { notBeforeMs, notAfterMs, account, operator, ca, spkiHash } = certificateSpec(record);
   const isRevoked = CERTIFICATE.read(record, 'status') === 'revoked';
   return {
     serial: record.id,
@@ -362,6 +364,7 @@ function itemOf(
     ...(operator !== undefined && { operator }),
     ...clientDetails(record),
     ca,
+    key: spkiHash,
     revokedMs: CERTIFICATE.read(record, 'revocation')?.atMs ?? null,
     reason: isRevoked ? reasonOf(record) : null,
     renewed,

@@ -43,6 +43,7 @@ export const CERTIFICATE_MEMBERS = {
   requester: s.optional(REQUESTER),
   ...CLIENT,
   ca: s.text('ID of the issuing CA. After a key change, a dot and a key tag follow the ID.'),
+  key: s.text('SHA-256 hash of the public key (SPKI), in base64url.'),
   revokedMs: s.nullable(s.time('Revocation time')),
   reason: s.nullable(s.text('Name of the revocation reason, such as `keyCompromise`.')),
   renewed: s.flag(
@@ -54,7 +55,6 @@ export const CERTIFICATE_MEMBERS = {
 const CONTENTS = {
   order: s.text('Order ID.'),
   profile: s.optional(s.text('The profile that the client requested, if any.')),
-  key: s.text('SHA-256 hash of the public key (SPKI), in base64url.'),
   pem: s.text('The certificate in PEM format.'),
 };
 
@@ -73,7 +73,6 @@ export const CERTIFICATE_ITEM = s.object('Certificate', 'A certificate.', {
   ),
   order: s.optional(CONTENTS.order),
   profile: CONTENTS.profile,
-  key: s.optional(CONTENTS.key),
   pem: s.optional(CONTENTS.pem),
 });
 

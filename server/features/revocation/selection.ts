@@ -1,0 +1,131 @@
+// Selects the certificates for a revocation or a recall, for the commands and the console alike.
+// Invariant: it changes nothing, and reads only through the admin API, with its caller's rights.
+// Never here: printing or rendering.
+
+import type { Explanation } from '../../../core/lib/explanation.ts';
+import { pluralize } from '../../../core/lib/time.ts';
+import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
+import { type AdminApi, AdminFailure, callRoute, requireAllowed } from '../../cli/admin-client.ts';
+import { fetchFound } from '../../cli/search-results.ts';
+import type { LostPeriod } from '../certificates/api/schemas/certificates.ts';
+import { fetchLive } from '../certificates/cli/certificates.ts';
+import type { Query } from '../certificates/cli/filters.ts';
+import type { CertificateItem } from '../certificates/queries/certificates.ts';
+import {
+  holderWarnings,
+  lostFileWarnings,
+  lostPeriodWarning,
+  missedWarnings,
+  nameWarnings,
+  sameKeyWarnings,
+  type Warning,
+} from './selection-warnings.ts';
+
+export interface Action {
+  readonly kind: 'revoke' | 'recall';
+  readonly reason: number;
+  /** The route that carries it out. */
+  readonly path: string;
+  /** The most certificates that may be selected. */
+  readonly limit: number;
+}
+
+export interface Selection {
+  /** Subordinate CAs come first, as they matter most, and then partial matches. */
+  readonly items: readonly CertificateItem[];
+  readonly warnings: readonly Warning[];
+  readonly lostPeriods: readonly LostPeriod[] | undefined;
+}
+
+/** Revoking more than this calls for a decision about the CA itself. */
+export const MAX_REVOKED = 10_000;
+
+const KEYS_STAY_USABLE: Explanation = {
+  problem: 'a key is blocked only once its certificate is revoked, so a renewal may keep it',
+  fix: 'make sure that these clients renew with new keys',
+};
+
+export function revocation(reason: number): Action {
+  return { kind: 'revoke', reason, path: '/admin/revoke', limit: MAX_REVOKED };
+}
+
+/** Rejects with an AdminFailure if the caller may not take the action, or too many match. */
+export async function select(api: AdminApi, query: Query, action: Action): Promise<Selection> {
+  const { kind, reason, path } = action;
+  await requireAllowed(api, 'POST', path);
+  // Every search has them, and one that matches nothing is the fastest.
+  const { lostPeriods } = await callRoute(api, 'GET /admin/certs', { key: 'none' }, 'items');
+  const matches = await fetchMatches(api, query, action);
+  const person = await fetchPerson(api, query, action);
+  const rank = ({ isCa, matchedName }: CertificateItem) => (isCa ? 0 : matchedName ? 2 : 1);
+  const items = [...person.items, ...matches].sort((a, b) => rank(a) - rank(b));
+  const isCompromise = reason === REVOCATION_REASONS.keyCompromise;
+  const warnings = [
+    ...(lostPeriods ?? []).map(lostPeriodWarning),
+    ...(await lostFileWarnings(api, query, reason)),
+    ...person.warnings,
+    ...(await nameWarnings(api, query, items)),
+    ...holderWarnings(items, kind),
+    ...(isCompromise ? await sameKeyWarnings(api, items) : []),
+    ...(isCompromise && kind === 'recall' ? [KEYS_STAY_USABLE] : []),
+  ];
+  return { items, warnings, lostPeriods };
+}
+
+/** Revoking an expired certificate dismisses the warning about it. */
+export function selectsExpired({ state, renewal }: Query, { kind }: Action): boolean {
+  return kind === 'revoke' && (state ?? (renewal === 'missed' && 'expired')) === 'expired';
+}
+
+/** Leaves out the revoked matches, so an action is safe to repeat. */
+async function fetchMatches(api: AdminApi, query: Query, action: Action) {
+  const { limit } = action;
+  const isExpired = selectsExpired(query, action);
+  const state = isExpired ? 'expired' : query.state;
+  if (!isExpired && (state === 'expired' || state === 'revoked')) return [];
+  const { items } = await (state === undefined
+    ? fetchLive(api, query, limit + 1)
+    : fetchFound(api, 'GET /admin/certs', { ...query, state }, limit + 1));
+  if (items.length <= limit) return items;
+  throw new AdminFailure({
+    problem: `more than ${limit} certificates match`,
+    fix: 'use a narrower filter, and repeat it for the rest',
+  });
+}
+
+/**
+ * The matches that the person with this address has under other addresses. An address can pass to a
+ * new person, so it stands for the one who last logged in with it.
+ */
+async function fetchPerson(api: AdminApi, query: Query, action: Action) {
+  const found = { items: [] as CertificateItem[], warnings: [] as Warning[] };
+  const { exactName, account, renewal } = query;
+  if (!exactName?.includes('@') || account !== undefined || renewal !== undefined) return found;
+  const { items } = await fetchFound(api, 'GET /admin/certs', { exactName }, MAX_REVOKED);
+  const logins = items.filter(({ person }) => person).sort((a, b) => b.issuedMs - a.issuedMs);
+  if (logins[0] === undefined) return found;
+  const { serial, person } = logins[0];
+  const holder = await callRoute(api, 'GET /admin/certs/{serial}/same-holder', { serial }, 'items');
+  // A section may have been removed since.
+  const own = logins.filter(
+    (each) => each.person!.issuer === person!.issuer && each.person!.subject === person!.subject,
+  );
+  const accounts = new Set([...(holder.accounts ?? []), ...own.map((each) => each.account)]);
+  const named = new Set(items.map((each) => each.serial));
+  for (const id of accounts.union(new Set(logins.map((each) => each.account)))) {
+    const held = await fetchMatches(api, { ...query, exactName: undefined, account: id }, action);
+    const others = held.filter((each) => !named.has(each.serial));
+    if (accounts.has(id)) found.items.push(...others);
+    else found.warnings.push(...missedWarnings(others, 'of another login that had this address'));
+  }
+  if (found.items.length > 0) {
+    const count = pluralize(found.items.length, 'valid certificate');
+    found.warnings.push({ problem: `also selected: this person's ${count} under another address` });
+  }
+  if (own.length < logins.length)
+    found.warnings.push({
+      problem: 'more than one person has logged in with this address',
+      fix: "to select only one person's certificates, filter by account",
+    });
+  return found;
+}
