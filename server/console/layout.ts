@@ -25,8 +25,8 @@ export function frame(
 <a class="brand" href="${UI}/">${LOGO}<span>${caName}</span></a>
 <nav aria-label="Main">${navigation(pages, viewer)}<span>For clients</span><a href="${viewer.baseUrl}/">Start page</a></nav>
 ${pages.map(searchBox)}
-<div class="who"><span>${caller.name}<span class="role"> · ${roleName(caller.role)}</span></span>
-<button class="plain" type="button" data-call="DELETE /admin/session" data-go="${UI}/login">Log out</button></div>
+<form class="who" data-call="DELETE /admin/session" data-go="${UI}/login"><span>${caller.name}<span class="role"> · ${roleName(caller.role)}</span></span>
+<button class="plain">Log out</button><div role="alert"></div></form>
 <main id="main">
 ${unreachable.length === 0 ? undefined : html`<p class="notice"><b>This page may be incomplete:</b> ${unreachableText(unreachable)}.</p>`}
 ${content}

@@ -7,11 +7,14 @@
 const BACKGROUND: HeadersInit = { Accept: 'text/html', 'Akamu-Background': '1' };
 /** After this long, the page says that its data is stale. */
 const TIMEOUT_MS = 30_000;
+const CALL_TIMEOUT_MS = 120_000;
 const COPIED_MS = 1_500;
 /** Long enough to copy by hand. */
 const NOT_COPIED_MS = 8_000;
 /** Far more than any CSR. The server reports what is wrong with the beginning of a larger file. */
 const MAX_FILE_BYTES = 40_000;
+const LOG_IN = 'POST /admin/session';
+const SESSION_ENDED = 'Your session had already ended, so the action was not carried out.';
 /** Response members that the server reveals only once. */
 const SECRETS = ['token', 'secret', 'password'];
 const SHOWN: { readonly [name: string]: string } = {
@@ -43,16 +46,16 @@ const DETAILS = [
 ] as const;
 
 type Json = { readonly [member: string]: unknown };
+type Failure = [text: string, command?: string | undefined];
 
 document.addEventListener('click', (event) => {
   const button = event.target instanceof Element ? event.target.closest('button') : null;
   if (button === null) return;
-  const { open, call, copy } = button.dataset;
-  if (open !== undefined) renderDialog(open)?.showModal();
+  const { open, copy } = button.dataset;
+  if (open !== undefined) (document.getElementById(open) as HTMLDialogElement).showModal();
   if (button.dataset['close'] !== undefined) button.closest('dialog')?.close();
   if (button.dataset['fold'] !== undefined)
     button.ariaExpanded = String(button.ariaExpanded !== 'true');
-  if (call !== undefined) void perform(button, call, {});
   if (copy !== undefined) void copyFrom(button, copy);
 });
 
@@ -76,39 +79,59 @@ document.addEventListener('input', ({ target }) => {
 for (const region of document.querySelectorAll<HTMLElement>('[data-live]')) keepAlive(region);
 for (const button of document.querySelectorAll<HTMLButtonElement>('[data-fold]'))
   markSetFilters(button);
-void beginFirst();
+readFragment();
+addEventListener('hashchange', readFragment);
 // On a phone, the navigation row is wider than the window.
 document
   .querySelector('nav [aria-current]')
   ?.scrollIntoView({ block: 'nearest', inline: 'center' });
 
-/** Sends a call such as `POST /admin/revoke`, and shows the result. */
-async function perform(source: HTMLElement, call: string, body: Json): Promise<void> {
+/**
+ * Sends a call such as `POST /admin/revoke`. Resolves to the response, or to the arguments of an
+ * alert. If the session has ended, it also goes to the login page.
+ */
+async function send(call: string, body: Json, isPreview: boolean): Promise<Json | Failure> {
   const [method = 'POST', path = '/'] = call.split(' ');
+  const headers = { 'Content-Type': 'application/json' };
+  const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
+  const init = { method, headers, body: JSON.stringify(body), signal };
+  const response = await fetch(path, init).catch(() => undefined);
+  const answer: Json | undefined = await response?.json().catch(() => undefined);
+  if (response?.ok && answer) return answer;
+  if (response?.status === 401 && call !== LOG_IN) {
+    const back = encodeURIComponent(location.pathname + location.search);
+    location.assign(`/admin/ui/login?back=${back}#session-ended`);
+    return [SESSION_ENDED];
+  }
+  // A proxy's error has no code of ours, and does not tell whether the node got the request.
+  const { code, error, advice = answer } = answer ?? {};
+  if (typeof code !== 'string' || typeof error !== 'string') {
+    const lost = `Akamu's response did not arrive${response ? ` (status ${response.status})` : ''}`;
+    const doubt = 'The action may have been carried out, so check before you repeat it';
+    return [`${lost}. ${isPreview ? 'Nothing was changed. Try again' : doubt}.`];
+  }
+  const { fix, command } = advice as { fix?: string; command?: string };
+  return [fix ? `${error}; ${fix}` : error, command];
+}
+
+/** Sends a form's call or its preview, and shows the result. */
+async function perform(source: HTMLFormElement, call: string, body: Json): Promise<void> {
+  const isPreview = call !== source.dataset['call'];
   const buttons = source.querySelectorAll('button');
   for (const button of buttons) button.disabled = true;
   showAlert(source, '');
-  try {
-    const headers = { 'Content-Type': 'application/json' };
-    const response = await fetch(path, { method, headers, body: JSON.stringify(body) });
-    const answer = (await response.json().catch(() => ({}))) as Json;
-    if (!response.ok) showAlert(source, ...refusalIn(response.status, answer));
-    else if (call === source.dataset['call']) succeed(source, answer);
-    else showPreview(source, body, answer);
-  } catch {
-    showAlert(source, 'The server is unreachable. Try again.');
-  } finally {
-    for (const button of buttons) button.disabled = false;
-  }
+  const result = await send(call, body, isPreview);
+  for (const button of buttons) button.disabled = false;
+  // Escape may have closed the dialog meanwhile.
+  if (!isPreview) source.closest('dialog')?.showModal();
+  if (Array.isArray(result)) showAlert(source, ...result);
+  else if (isPreview) showPreview(source, body, result);
+  else succeed(source, result);
 }
 
-function showPreview(source: HTMLElement, sent: Json, answer: Json): void {
+function showPreview(source: HTMLFormElement, sent: Json, answer: Json): void {
   // A field may have changed while the request was in flight.
-  if (
-    source instanceof HTMLFormElement &&
-    JSON.stringify(fieldsOf(source)) !== JSON.stringify(sent)
-  )
-    return;
+  if (JSON.stringify(fieldsOf(source)) !== JSON.stringify(sent)) return;
   source.querySelector('output')?.replaceChildren(...renderDetails(answer));
 }
 
@@ -262,14 +285,6 @@ function leave({ dataset }: HTMLElement): void {
   else location.assign(dataset['go']);
 }
 
-function refusalIn(status: number, answer: Json): [text: string, command?: string] {
-  const { error, advice = answer } = answer;
-  if (typeof error !== 'string') return [`The request failed with status ${status}.`];
-  const { fix, command } = advice as Json;
-  const text = fix ? `${error}; ${fix}` : error;
-  return typeof command === 'string' ? [text, command] : [text];
-}
-
 /** A suffix, as in `name:integer`, gives a field's type. Empty fields are not sent. */
 function fieldsOf(form: HTMLFormElement): Json {
   const found = [...new FormData(form)].flatMap(([field, text]): [string, unknown][] => {
@@ -319,13 +334,15 @@ async function renew(id: string): Promise<void> {
   if (selector) fresh.querySelector<HTMLElement>(selector)?.focus();
 }
 
-/** Creates the first administrator, using the secret in the link that a new server prints. */
-async function beginFirst(): Promise<void> {
+/** On the login page: why the visitor is here, or the secret in the link that a new server prints. */
+function readFragment(): void {
+  const form = document.querySelector<HTMLFormElement>('form#login');
+  if (form === null) return;
+  if (location.hash === '#session-ended') showAlert(form, SESSION_ENDED);
   const first = /^#first=([\w-]+)$/.exec(location.hash)?.[1];
-  const form = document.getElementById('login');
-  if (first === undefined || form === null) return;
+  if (first === undefined) return;
   history.replaceState(null, '', location.pathname);
-  await perform(form, 'POST /admin/session', { first });
+  void perform(form, LOG_IN, { first });
 }
 
 function showAlert(source: HTMLElement, text: string, command?: string): void {
@@ -333,10 +350,6 @@ function showAlert(source: HTMLElement, text: string, command?: string): void {
   alert?.replaceChildren(...(text === '' ? [] : [text]));
   if (command === undefined) return;
   alert?.append(': ', withCopyButton(element('code', command), 'copyable command', command));
-}
-
-function renderDialog(id: string): HTMLDialogElement | null {
-  return document.getElementById(id) as HTMLDialogElement | null;
 }
 
 function element<K extends keyof HTMLElementTagNameMap>(

@@ -70,13 +70,13 @@ export function headersOfScript(script: string): Record<'poll' | 'action', Sent[
   };
   runInNewContext(script.replace(/^export \{.*/m, ''), {
     AbortSignal,
+    addEventListener: () => {},
     FormData: Map.bind(undefined, []),
     location: { hash: '' },
     setInterval: (action: () => void) => timers.push(action),
     fetch: (_: string, { headers = {} }: Sent) => new Promise(() => sent.push(headers)),
     document: {
       addEventListener: listeners.set.bind(listeners),
-      getElementById: () => null,
       querySelector: () => null,
       querySelectorAll: (selector: string) => (selector === '[data-live]' ? [form] : []),
     },
