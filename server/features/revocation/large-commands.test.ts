@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert';
 import { REVOKED_SERIAL } from '../../../core/features/acme/records/revoked-serial.ts';
 import { IMPORT_PAGE } from '../../../core/features/revocation/import.ts';
 import { VOUCH_PAGE } from '../../../core/features/revocation/index-lines.ts';
+import { RECALL_PAGE } from '../../../core/features/revocation/recall.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { done, refusal } from '../../../core/runtime/result.ts';
 import { toPem } from '../../../io/pki/pem.ts';
@@ -30,7 +31,6 @@ import { PAGE } from '../../cli/search-results.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { Member } from '../../testing/member.ts';
 import { AT_ONCE } from './cli/bulk-revoke.ts';
-import { BATCH } from './cli/recall.ts';
 import { MAX_BATCH_LENGTH } from './import/importer.ts';
 import { knownIssuers } from './import/issuers.ts';
 import { CRL_REQUEST_MS, importCrlEntries } from './import/store.ts';
@@ -217,7 +217,7 @@ test('an import of a CRL, which counts as evidence only after its last entry', a
 });
 
 test('a list, an export and a recall of certificates', async () => {
-  const serials = numberedIds(Math.max(PAGE, BATCH) + 1, '0e');
+  const serials = numberedIds(Math.max(PAGE, RECALL_PAGE) + 1, '0e');
   const bundle = fileWith(
     'bundle.pem',
     serials.map((serial) => certificate(serial, 'a.test')).join(''),

@@ -61,10 +61,14 @@ export const CERTIFICATE_QUERY = {
     ),
     choices: CERTIFICATE_SOURCES,
   },
-  key: optionalText('hash', 'Filter by the SHA-256 hash of the public key (SPKI), in base64url. Separate several with commas.', {
-    value: 'HASH',
-    doc: 'Filter by public key hash, as shown by `akamu cert show`. Separate several with commas.',
-  }),
+  key: optionalText(
+    'hash',
+    'Filter by the SHA-256 hash of the public key (SPKI), in base64url. Separate several with commas.',
+    {
+      value: 'HASH',
+      doc: 'Filter by public key hash, as shown by `akamu cert show`. Separate several with commas.',
+    },
+  ),
   ...CLIENT,
   state: stateFilter(
     CERTIFICATE_STATE_FILTERS,

@@ -7,7 +7,12 @@ import { SERIAL_DIGITS, serialDigits, serialOf, shortSerial } from '../../../../
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { formatDate, formatSecond, printable, quote, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
-import { type AdminApi, AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import {
+  type AdminApi,
+  AdminFailure,
+  type AdminServer,
+  callRoute,
+} from '../../../cli/admin-client.ts';
 import {
   type Context,
   type OptionValues,

@@ -207,9 +207,7 @@ export async function showCertificate(
   return { ...item, ...contents(record), x509 };
 }
 
-function contents(
-  record: StoredRecord,
-): Pick<CertificateDetails, 'profile' | 'order' | 'pem'> {
+function contents(record: StoredRecord): Pick<CertificateDetails, 'profile' | 'order' | 'pem'> {
   const { order, profile, der } = certificateSpec(record);
   const pem = toPem('CERTIFICATE', Buffer.from(der, 'base64'));
   return { ...(profile !== undefined && { profile }), order, pem };
@@ -249,7 +247,10 @@ async function sourceOf(reader: Reader, search: CertificateSearch): Promise<read
         ? candidatesFor(exactName)
         : oneOf('t.term', key === undefined ? [exact.shift() ?? TERMS.ends] : keys);
   const rest = (isByName && key ? [keys] : []).concat(exact.map((term) => [term]));
-  const hasAny = (values: readonly string[]) => ({ sql: values.map(() => hasTerm('?')).join(' OR '), values });
+  const hasAny = (values: readonly string[]) => ({
+    sql: values.map(() => hasTerm('?')).join(' OR '),
+    values,
+  });
   return [first, ...rest.map(hasAny)];
 }
 

@@ -4,11 +4,7 @@
 import { distinctExplanations, withContext } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printableData, truncateList } from '../../../../io/printable.ts';
-import {
-  AdminFailure,
-  type AdminServer,
-  callRoute,
-} from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
   EXIT,
@@ -85,7 +81,11 @@ export async function revokeCertificates(
     : EXIT.failure;
 }
 
-async function previewOne(values: OptionValues, context: Context, reason: number): Promise<ExitCode> {
+async function previewOne(
+  values: OptionValues,
+  context: Context,
+  reason: number,
+): Promise<ExitCode> {
   if (values.has('without-certificate'))
     throw new UsageError('--without-certificate has no dry run');
   const server = await findServer(values, context);

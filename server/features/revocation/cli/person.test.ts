@@ -43,7 +43,7 @@ test("an address selects its person's certificates under earlier and later addre
   const { err } = await node.run('cert', 'revoke', '--exact-name', JANE.email, '--yes');
   assert.match(
     err,
-    /2 valid certificates under another address.*jane\.doe@.*2 certificates revoked/s,
+    /jane\.doe@.*2 valid certificates under another address.*2 certificates revoked/s,
   );
   assert.match(err, 'provider');
   assert.not.match(err, /deactivate|john/);
@@ -64,6 +64,7 @@ test('an address that has passed to a new person selects no other certificate of
   assert.equal(await selected(node, 'jane'), [earlier, ...later].sort());
   const { err } = await node.run('cert', 'revoke', '--exact-name', JANE.email, '--dry-run');
   assert.match(err, /not selected: 1 valid certificate of another login.*jane\.roe@/s);
+  assert.match(err, 'more than one person has logged in with this address');
 });
 
 test('a mistyped address suggests no colleague, and a whole one is no serial number', async () => {

@@ -107,7 +107,7 @@ test('invalid input is a usage error, and an empty selection is reported', async
   }
   assert.match(
     (await akamu('recall', 'start', '--ca', 'none', '--yes')).err,
-    /no valid certificate/,
+    /no certificate matches --ca "none"/,
   );
   const wrong = ['recall', 'start', '--name', 'other', '--yes', '--explanation', 'no url'];
   assert.match((await akamu(...wrong)).err, /is not a valid URL/);
@@ -231,7 +231,7 @@ test('the question and the list fit a terminal of 80 columns', async () => {
   const [question = ''] = questions;
   assert.match(question, /: $/);
   const { out } = await akamu('recall', 'list');
-  assert.match(out, /^recall-\d{12} +1 +0 +0 +1 +on renewal or \d{4}-\d\d-\d\d$/m);
+  assert.match(out, /^recall-\d{14} +1 +0 +0 +1 +on renewal or \d{4}-\d\d-\d\d$/m);
   for (const line of [...question.split('\n'), ...out.split('\n')]) {
     assert.ok(line.length <= 80, line);
   }

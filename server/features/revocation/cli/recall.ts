@@ -5,11 +5,7 @@
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
-import {
-  AdminFailure,
-  type AdminServer,
-  callRoute,
-} from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
   EXIT,
@@ -117,7 +113,10 @@ async function recall(
       lastReportMs = performance.now();
     }
     try {
-      const batch = await callRoute(server, 'POST /admin/recalls/{recall}', { ...body, recall: name });
+      const batch = await callRoute(server, 'POST /admin/recalls/{recall}', {
+        ...body,
+        recall: name,
+      });
       current += batch.current;
       if (batch.unlisted !== undefined) {
         unlisted = { ...batch.unlisted, count: batch.unlisted.count + (unlisted?.count ?? 0) };

@@ -1,15 +1,12 @@
 // What the commands that revoke and recall do with each kind of response, and with bad options.
 
 import { test } from 'uvu';
-import * as assert from 'uvu/assert';
+import { RECALL_PAGE } from '../../../../core/features/revocation/recall.ts';
 import { withStub } from '../../../../io/testing/builtin-stub.ts';
 import { numberedIds } from '../../../../io/testing/parts.ts';
-import type { AdminServer } from '../../../cli/admin-client.ts';
-import type { Context } from '../../../cli/command.ts';
+import { MAX_REVOKED } from '../selection.ts';
+import { KEYS_AT_ONCE, PREVIEW } from '../selection-warnings.ts';
 import { assertRun, BUG, pageOf, testCases } from '../testing/scripted-server.ts';
-import { BATCH } from './recall.ts';
-import { warnOfSameKeys } from './same-key.ts';
-import { MAX_REVOKED, PREVIEW } from './selection.ts';
 
 const BULK = 'cert revoke --ca a --yes';
 const RECALL = 'recall start --ca a --as r --yes';
@@ -41,9 +38,22 @@ function sharingAccount(more: object) {
   return { 'GET /certs': search };
 }
 
+/** Each selected certificate shares its key with one that is not selected. */
+function sharingKeys(count: number) {
+  const search = ({ state, key }: { state?: string; key?: string }) => {
+    if (state !== 'valid') return pageOf();
+    const keys = key?.split(',') ?? numberedIds(count);
+    return pageOf(
+      ...keys.map((each) => ({ ...ITEM, serial: key ? `ff${each}` : each, key: each })),
+    );
+  };
+  return { 'GET /certs': search };
+}
+
 const DEFAULTS = {
   ...finding(1),
   'GET /ca': pageOf({ id: 'a' }),
+  'GET /import/lines': pageOf(),
   'POST /revoke': { ...REVOKED, sameKey: null },
   'POST /revoke-serial': WITHOUT_CERTIFICATE,
   'POST /recalls/r': ({ serials }: { serials: string[] }) => ({ current: serials.length }),
@@ -69,17 +79,23 @@ for (const line of ['cert revoke --ca a', 'recall start --ca a --as r']) {
     [`${line} needs a valid reason`]: [`${yes} --reason 7`, {}, { code: 2, posts: [] }],
     [`${line} needs permission`]: [yes, { trial: 403 }, refused],
     [`${line} needs confirmation`]: [line, {}, refused],
-    [`${line} needs an exact name to be known`]: [
-      `${yes} --exact-name a`,
-      finding(1, { matchedName: undefined }),
-      refused,
-    ],
-    [`${line} warns of people only if it cannot notify them`]: [
+    [`${line} sends people to their provider`]: [
       yes,
       finding(1, { enrollment: 'e', person: 'p' }),
-      line.startsWith('recall')
-        ? { has: /people hold 1.* provider/, hasNot: /deactivate/ }
-        : { hasNot: /hold 1/ },
+      { has: /people hold 1.* provider/, hasNot: /deactivate/ },
+    ],
+    [`${line} goes on if it cannot list the others with a compromised key`]: [
+      `${yes} --reason keyCompromise`,
+      {
+        'GET /certs': (query: { key?: string; state?: string }) =>
+          query.key === 'k' ? 503 : finding(1, { key: 'k' })['GET /certs'](query),
+      },
+      { has: /warning: cannot list the other certificates/ },
+    ],
+    [`${line} checks every key, however many there are`]: [
+      `${yes} --reason keyCompromise`,
+      sharingKeys(KEYS_AT_ONCE + 1),
+      { has: new RegExp(`keys are also in ${KEYS_AT_ONCE} valid.*key is also in 1 valid`) },
     ],
     [`${line} warns of devices`]: [yes, finding(2, { enrollment: 'e' }), { has: /devices hold 2/ }],
   });
@@ -89,7 +105,7 @@ testCases(test, DEFAULTS, {
   'a bulk revocation needs a filter': ['cert revoke --yes', {}, { code: 2, posts: [] }],
   'too many matches revoke nothing': [
     BULK,
-    finding(MAX_REVOKED, {}, 'more'),
+    finding(MAX_REVOKED + 1, {}, 'more'),
     { code: 1, has: /narrower filter/, posts: [] },
   ],
   'no match is explained, and is valid JSON': [
@@ -116,6 +132,18 @@ testCases(test, DEFAULTS, {
     BULK,
     { 'POST /revoke': { ...REVOKED, names: ['printer'], enrollment: 'e' } },
     { has: /printer: \w/ },
+  ],
+  'holders with the same advice share one note': [
+    BULK,
+    {
+      ...finding(2),
+      'POST /revoke': ({ serial }: { serial: string }) => ({
+        ...REVOKED,
+        names: [`n${serial}`],
+        enrollment: 'login',
+      }),
+    },
+    { has: /n\w+, n\w+: This person/, hasNot: /This person.*This person/ },
   ],
   'a revocation by name points to the lost certificates of this CA': [
     `${BULK} --name a`,
@@ -171,9 +199,9 @@ testCases(test, DEFAULTS, {
   'a recall reports its count as JSON': [`${RECALL} --json`, {}, { has: /"recalled": ?1/ }],
   'a recall of one full batch takes one request': [
     RECALL,
-    finding(BATCH),
+    finding(RECALL_PAGE),
     {
-      posts: [{ reason: 4, revokeReplaced: false, serials: numberedIds(BATCH) }],
+      posts: [{ reason: 4, revokeReplaced: false, serials: numberedIds(RECALL_PAGE) }],
       hasNot: /{| of /,
     },
   ],
@@ -185,7 +213,7 @@ testCases(test, DEFAULTS, {
   'a recall adds up the certificates that no CRL would list': [
     RECALL,
     {
-      ...finding(BATCH + 1),
+      ...finding(RECALL_PAGE + 1),
       'POST /recalls/r': { current: 1, unlisted: { count: 2, cause: 'c' } },
     },
     { code: 1, has: /would list 4 of them/ },
@@ -202,9 +230,9 @@ test('a slow recall reports its progress every five seconds', () => {
   let nowMs = 0;
   const slowly = () => {
     nowMs += 2_500;
-    return { current: 1 };
+    return { current: RECALL_PAGE };
   };
-  const script = { ...finding(3 * BATCH + 1), 'POST /recalls/r': slowly };
+  const script = { ...DEFAULTS, ...finding(3 * RECALL_PAGE + 1), 'POST /recalls/r': slowly };
   const expected = { has: /recalled 400 of 601/, hasNot: /recalled (0|200|600) of/ };
   return withStub(
     performance,
@@ -212,17 +240,6 @@ test('a slow recall reports its progress every five seconds', () => {
     () => nowMs,
     () => assertRun(RECALL, script, expected),
   );
-});
-
-test('the keys of too many certificates are not checked, with a warning', async () => {
-  for (const count of [MAX_REVOKED, MAX_REVOKED + 1]) {
-    const warnings: string[] = [];
-    const context = { stderr: (text: string) => void warnings.push(text) } as Context;
-    const serials = numberedIds(count);
-    const reported = new Map(serials.map((serial) => [serial, null]));
-    await warnOfSameKeys({} as AdminServer, context, serials, 1, reported);
-    assert.is(warnings.length, count - MAX_REVOKED);
-  }
 });
 
 test.run();

@@ -59,4 +59,3 @@ export async function lostFileAdvice(server: AdminServer, serial: string, reason
   const command = lostFileCommand(serial.length === SERIAL_DIGITS ? 'SERIAL' : serial, ca, reason);
   return `\nIf the certificate is lost, an administrator with its full number can run: ${command}`;
 }
-

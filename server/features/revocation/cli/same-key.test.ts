@@ -1,9 +1,7 @@
 // Each way to revoke for keyCompromise names the other valid certificates with that key.
 
 import { randomBytes } from 'node:crypto';
-import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { writeFileSync } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
 import * as assert from 'uvu/assert';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
@@ -73,27 +71,22 @@ test('so does a revocation that fails because no CRL lists it', async () => {
 });
 
 for (const command of ['cert revoke', 'recall start --revoke-in 1']) {
-  test(`${command} with a filter warns once for each key, of those that it leaves`, async () => {
+  test(`${command} with a filter warns first of those that it leaves, and gives one command`, async () => {
     await shareKey('web1', 'web2', 'mail');
     await shareKey('web3', 'vpn');
     await shareKey('web4', 'web5');
-    const output = await shell(node, `akamu ${command} --name 'web*' ${COMPROMISE}`);
-    assert.equal([warnedOf(output), output.match(COMMAND)!.length], [['mail', 'vpn'], 2]);
+    await shareKey('wiki');
+    const args = [...command.split(' '), '--name', 'web*', ...COMPROMISE.split(' ')];
+    const { err } = await node.run(...args);
+    assert.match(err, /nothing was re(voked|called)/);
+    assert.equal([warnedOf(err), err.match(COMMAND)!.length], [['mail', 'vpn'], 1]);
+    assert.match(
+      await shell(node, `${err.match(COMMAND)![0]} --name web`),
+      '3 certificates revoked',
+    );
+    assert.match(await shell(node, err.match(COMMAND)![0]), '2 certificates revoked');
   });
 }
-
-test('a bulk revocation does not repeat the searches that the server has made', async () => {
-  await shareKey('web1', 'mail');
-  await shareKey('web2');
-  const targets: string[] = [];
-  const record = (event: unknown) =>
-    targets.push((event as { request: IncomingMessage }).request.url!);
-  subscribe('http.server.request.start', record);
-  const output = await shell(node, `akamu cert revoke --name 'web*' ${COMPROMISE}`).finally(() =>
-    unsubscribe('http.server.request.start', record),
-  );
-  assert.equal([warnedOf(output), targets.at(-1)], [['mail'], '/admin/revoke']);
-});
 
 test('a recall says that a renewal may keep the key', async () => {
   await shareKey('web');

@@ -1,18 +1,14 @@
 // Revoking and recalling by name, against a running server.
 
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import type { AdminServer } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
 import { adminConfig, type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
 import type { CertificateItem } from '../../certificates/queries/certificates.ts';
-import { PREVIEW, previewSelection } from './selection.ts';
+import { printSelected } from './preview.ts';
 
 const COMMANDS = ['cert revoke --yes', 'recall start --yes'];
 
@@ -27,26 +23,26 @@ test.before(async () => {
 });
 test.after(() => member.close());
 
-function akamu(line: string, value: string, port = member.port): Promise<CommandRun> {
-  const file = adminConfig(directory, port);
+function akamu(line: string, value: string): Promise<CommandRun> {
+  const file = adminConfig(directory, member.port);
   return runCommand([...line.split(' '), value, '--config', file]);
 }
 
-async function previewOf(...parts: readonly Partial<CertificateItem>[]): Promise<string> {
+function previewOf(...parts: readonly Partial<CertificateItem>[]): string {
   let output = '';
   const stderr = (text: string): void => void (output += text);
   const items = parts.map((part) => ({ serial: '01', notAfterMs: 0, state: 'valid', ...part }));
-  await previewSelection({} as AdminServer, { stderr } as Context, {}, items as CertificateItem[]);
+  printSelected({ stderr } as Context, items as CertificateItem[]);
   return output;
 }
 
-test('names from a node cannot inject terminal escapes into the confirmation prompt', async () => {
-  assert.match(await previewOf({ names: ['a\x1b[2Jb\n'] }), 'a\uFFFD[2Jb\uFFFD');
+test('names from a node cannot inject terminal escapes into the confirmation prompt', () => {
+  assert.match(previewOf({ names: ['a\x1b[2Jb\n'] }), 'a\uFFFD[2Jb\uFFFD');
 });
 
-test("the preview marks Akamu's own certificates", async () => {
+test("the preview marks Akamu's own certificates", () => {
   const names = ['ca.example'];
-  const output = await previewOf({ names, account: 'server' }, { names, account: 'a1' });
+  const output = previewOf({ names, account: 'server' }, { names, account: 'a1' });
   assert.match(output, /ca\.example \(Akamu's own\)\n.* ca\.example\n$/);
 });
 
@@ -117,33 +113,6 @@ test('the preview marks partial matches, and warns of what is narrowly missed', 
     ['--source manual --exact-name', 'ann.test'],
   ] as const) {
     assert.match((await akamu(`cert revoke ${options}`, name)).err, /not selected: 1 .*\n.* ann/);
-  }
-});
-
-test('a server without exact names revokes nothing by one, and --name still works', async () => {
-  const items = [...Array(PREVIEW).fill('ann'), 'joanna'].map((name, index) => {
-    return { serial: `${index}`, names: [name], state: 'valid', notAfterMs: 0 };
-  });
-  let status = 0;
-  const server = createServer(({ url = '' }, response) => {
-    response.statusCode = url.includes('exactName') ? status : 200;
-    if (url.includes('/import/')) response.statusCode = 404;
-    response.end(JSON.stringify({ items: url.includes('untrusted') ? [] : items, next: null }));
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  try {
-    for (status of [200, 400]) {
-      for (const command of COMMANDS) {
-        const { code, err } = await akamu(`${command} --exact-name`, 'ann', port);
-        assert.is(code, 1);
-        assert.match(err, 'does not support --exact-name');
-      }
-    }
-    const { err } = await akamu('cert revoke --yes --name', 'ann', port);
-    assert.match(err, /joanna \(partial match\).*21 certificates revoked/s);
-  } finally {
-    server.close();
   }
 });
 

@@ -3,7 +3,7 @@
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { lookUpFile } from '../../certificates/cli/serial.ts';
-import { lostFileCommand } from '../cli/revoke-serial.ts';
+import { lostFileCommand } from '../selection-warnings.ts';
 import { SKIP_REASONS } from './contract.ts';
 
 /** Returns its serial number. */
