@@ -28,6 +28,20 @@ const namesAt = (rig: Rig): readonly string[] => {
   return operators.map(({ name }) => name);
 };
 
+test("a new operator cannot take the name of the audit log's other actors", () => {
+  const rig = new Rig();
+  const own = ['Akamu', 'AKAMU', 'Ａkamu', 'Local Operator', 'local\u00a0operator', 'login link'];
+  const others = ['oidc:alice@example.com', 'OIDC:a', 'account x', 'client', 'key holder'];
+  for (const name of [...own, ...others, '192.0.2.1', '2001:DB8::1']) {
+    const { body } = create(rig, name, { operator: 'a' });
+    assert.match(String(body['error']), 'could pass for another actor', name);
+  }
+  assert.is(create(rig, 'akamu', { isFirst: true }).status, 200, 'a configured name must work');
+  for (const name of ['akamu-ci', 'accounting', 'client2', 'oidc', '007']) {
+    assert.is(create(rig, name).status, 200, name);
+  }
+});
+
 test('invalid requests are rejected with advice', () => {
   const rig = new Rig();
   for (const name of ['', ' jane', 'jane ', 'a\nb', 'a\u202eb', 'x'.repeat(65), 'local operator']) {

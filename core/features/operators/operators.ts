@@ -7,6 +7,7 @@ import { storedStatus } from '../../crdt/fields.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { featureGate } from '../../gossip/versions/gates.ts';
+import { canonicalIp } from '../../lib/names/ip-address.ts';
 import { mayAct, type Role } from '../../lib/role.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
@@ -32,6 +33,8 @@ import { allowedCas, rightsFields, roleOf } from './rights.ts';
 const NAME = /^[^\p{C}\p{Z}](?:[^\p{C}]{0,62}[^\p{C}\p{Z}])?$/u;
 /** The actor that is logged for commands from the local host. */
 const LOCAL = 'local operator';
+/** How the audit log names other actors, apart from IP addresses. Its search ignores case. */
+const RESERVED = /^(?:akamu|client|key holder|local operator|login link)$|^(?:account |oidc:)/i;
 const NOT_FOUND = refusal('not_found', 'operator not found', {
   fix: 'check the name or ID with',
   command: 'akamu operator list',
@@ -91,6 +94,11 @@ export function createOperator(
   if (!NAME.test(name) || name === LOCAL) {
     const fix = 'use 1 to 64 printable characters, such as jane or jane@example.com';
     return refusal('invalid_request', 'invalid operator name', fix);
+  }
+  // The first operator's name is from the config file, which must stay valid.
+  if (!isFirst && (RESERVED.test(name.normalize('NFKC')) || canonicalIp(name) !== undefined)) {
+    const error = 'this operator name could pass for another actor in the audit log';
+    return refusal('invalid_request', error, 'choose another name, such as jane');
   }
   // Both sides of a partition may still assign the same name. Commands then require the id.
   tx.trySync('a key is bound');
