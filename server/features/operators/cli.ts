@@ -120,7 +120,7 @@ function listOf(operators: readonly Operator[]): string {
   const rows = operators.map((operator) => {
     const { name, createdMs, createdBy } = operator;
     const created = createdMs === null ? '-' : formatDate(createdMs);
-    return [name, roleOf(operator), loginStatus(operator), created, createdBy ?? '-'];
+    return [name, roleOf(operator), loginStatus(operator, Date.now()), created, createdBy ?? '-'];
   });
   const [header, ...lines] = table([['NAME', 'ROLE', 'STATUS', 'CREATED', 'CREATED BY'], ...rows]);
   const entries = operators.map((operator, index) => {

@@ -5,9 +5,13 @@ import type { Operator } from './schemas.ts';
 
 const FINGERPRINT_DIGITS = 16;
 
-export function loginStatus({ status, isLocked, hasLostRole }: Operator) {
+export function loginStatus(operator: Operator, nowMs: number) {
+  const { status, isLocked, hasLostRole, tokenExpiresMs, hasCertificate } = operator;
   if (isLocked) return 'locked';
-  return status === 'active' && hasLostRole ? 'no access' : status;
+  if (status !== 'active') return status;
+  if (hasLostRole) return 'no access';
+  // A client certificate outlasts the token.
+  return (tokenExpiresMs ?? Infinity) <= nowMs && !hasCertificate ? 'expired' : status;
 }
 
 /** A server of an earlier release sends neither an expiry nor a fingerprint. */

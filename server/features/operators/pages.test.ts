@@ -24,7 +24,9 @@ test('the status and the login methods follow from the record', () => {
     [{ isLocked: true }, 'locked', /^token/],
     [{ status: 'disabled', hasLostRole: true }, 'disabled', /^$/],
     [{ tokenExpiresMs: NOW_MS + 1 }, 'active', /^token, expires 2030-01-10$/],
-    [{ tokenExpiresMs: NOW_MS }, 'active', /^token, expired 2030-01-10$/],
+    [{ tokenExpiresMs: NOW_MS }, 'expired', /^token, expired 2030-01-10$/],
+    [{ tokenExpiresMs: NOW_MS, hasCertificate: true }, 'active', /^token, expired.*certificate/],
+    [{ tokenExpiresMs: NOW_MS, status: 'disabled' }, 'disabled', /^$/],
     [{ hasCertificate: true }, 'active', /\|client certificate \(mTLS\)$/],
     [SSO, 'active', /^single sign-on, https:\/\/id.test$/],
     [
@@ -41,7 +43,7 @@ test('the status and the login methods follow from the record', () => {
     ],
   ];
   for (const [parts, status, methods] of cases) {
-    assert.is(loginStatus({ ...JANE, ...parts }), status);
+    assert.is(loginStatus({ ...JANE, ...parts }, NOW_MS), status);
     assert.match(loginMethods({ ...JANE, ...parts }, NOW_MS).join('|'), methods);
   }
 });
@@ -56,13 +58,15 @@ test('the page shows only the tables, dates and actions that apply', () => {
     warning: 'state warn',
     replace: 'Replace token',
     disable: '/disable',
+    delete: 'DELETE /admin/operators/j',
   };
   const createdMs = NOW_MS - DAY_MS;
   const cases: readonly (readonly [Partial<Operator> | undefined, string])[] = [
     [undefined, 'empty'],
     [{ createdMs }, 'tokens created replace disable'],
     [{ isLocked: true }, 'tokens warning replace disable'],
-    [{ status: 'disabled' }, 'tokens'],
+    [{ tokenExpiresMs: NOW_MS }, 'tokens warning replace disable'],
+    [{ status: 'disabled' }, 'tokens delete'],
     [{ ...LOGGED_IN, createdMs }, 'people created login disable'],
     [{ ...SSO, status: 'disabled' }, 'people'],
   ];
@@ -72,6 +76,13 @@ test('the page shows only the tables, dates and actions that apply', () => {
     const shown = Object.entries(signs).filter(([, sign]) => markup.includes(sign));
     assert.is(shown.map(([name]) => name).join(' '), expected);
   }
+});
+
+test('the role menu explains each role', () => {
+  const { markup } = OPERATOR_PAGES[0]!.render({ operators: [] }, { nowMs: NOW_MS } as Viewer);
+  const roles = [...markup.matchAll(/<option[^>]*>([^<]+)/g)];
+  assert.is(roles.length, 4);
+  for (const [, role] of roles) assert.match(markup, `>${role}: `);
 });
 
 test.run();

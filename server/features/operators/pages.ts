@@ -1,7 +1,7 @@
 // The list of operators, with the dialogs that add, change and disable them.
 // Invariant: no page contains a token; only the response to its creation does.
 
-import { ROLES } from '../../../core/lib/role.ts';
+import { ROLES, type Role } from '../../../core/lib/role.ts';
 import { renderDialog, renderSelect } from '../../console/controls.ts';
 import { badge, capitalized, dateTime, day, roleName } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
@@ -40,6 +40,13 @@ const PEOPLE_COLUMNS: readonly Column[] = [
   ['', 'end'],
 ];
 
+const TASKS: { readonly [role in Role]: string } = {
+  auditor: 'views certificates, accounts and logs',
+  ca_ra: 'also issues and revokes certificates, and creates EAB keys',
+  ca_operations: 'also recalls certificates, revokes EAB keys and views settings',
+  administrator: 'also manages operators, accounts, CAs and nodes',
+};
+
 function operatorsPage(
   { operators }: { readonly operators: readonly Operator[] },
   { nowMs }: Viewer,
@@ -48,12 +55,12 @@ function operatorsPage(
   const others = operators.filter(({ ssoIssuer }) => ssoIssuer === undefined);
   const rows = others.map((operator) => [
     html`${operator.name}${details(loginMethods(operator, nowMs))}`,
-    statusBadge(operator),
+    statusBadge(operator, nowMs),
     capitalized(roleName(operator.role)),
     operator.cas?.join(', ') ?? 'All',
     operator.createdMs === null ? '' : day(operator.createdMs),
     operator.createdBy ?? '',
-    operator.status === 'active' ? actionsOn(operator) : '',
+    operator.status === 'active' ? actionsOn(operator) : deletion(operator),
   ]);
   const actions = renderDialog({
     id: 'create',
@@ -69,13 +76,13 @@ ${daysField('Never, if left empty')}`,
   return html`${heading('Operators', { lead: 'People and programs that can use the web console and the admin API.', actions })}
 ${operators.length === 0 ? empty('No operators yet.') : undefined}
 ${others.length > 0 ? renderTable(COLUMNS, rows) : undefined}
-${people.length > 0 ? peopleTable(people) : undefined}`;
+${people.length > 0 ? peopleTable(people, nowMs) : undefined}`;
 }
 
-function peopleTable(people: readonly Operator[]): Html {
+function peopleTable(people: readonly Operator[], nowMs: number): Html {
   const rows = people.map((person) => [
     html`${person.name}${details(ssoIdentity(person))}`,
-    statusBadge(person),
+    statusBadge(person, nowMs),
     html`${capitalized(roleName(person.role))}${details(roleReasons(person))}`,
     person.lastLogin ? dateTime(person.lastLogin.atMs) : '',
     person.createdMs === null ? '' : day(person.createdMs),
@@ -89,20 +96,19 @@ function details(lines: readonly string[]): Html {
   return html`${lines.map((line) => html`<span class="detail">${capitalized(line)}</span>`)}`;
 }
 
-function statusBadge(operator: Operator): Html {
-  const status = loginStatus(operator);
+function statusBadge(operator: Operator, nowMs: number): Html {
+  const status = loginStatus(operator, nowMs);
   return status === operator.status ? badge(status) : badge(status, 'warn');
 }
 
 function actionsOn({ id, name, role, cas, ssoIssuer }: Operator): Html {
-  const path = `/admin/operators/${encodeURIComponent(id)}`;
   const disable = renderDialog({
     id: `disable-${id}`,
     kind: 'destructive',
     button: 'Disable',
     title: `Disable ${name} permanently?`,
     text: 'Their sessions end, and they can no longer log in on any node. You cannot undo this.',
-    call: `POST ${path}/disable`,
+    call: `POST /admin/operators/${encodeURIComponent(id)}/disable`,
   });
   if (ssoIssuer !== undefined) return html`<div class="acts">${disable}</div>`;
   return html`<div class="acts">${renderDialog({
@@ -111,8 +117,8 @@ function actionsOn({ id, name, role, cas, ssoIssuer }: Operator): Html {
     button: 'Edit role',
     confirm: 'Save',
     title: `Edit the role of ${name}`,
-    text: 'Each role includes the ones before it in the list.',
-    call: `PUT ${path}`,
+    text: 'The change also applies to their open sessions.',
+    call: `PUT /admin/operators/${encodeURIComponent(id)}`,
     fields: rightsFields(role, cas),
   })} ${renderDialog({
     id: `token-${id}`,
@@ -120,15 +126,29 @@ function actionsOn({ id, name, role, cas, ssoIssuer }: Operator): Html {
     button: 'Replace token',
     title: `New token for ${name}`,
     text: 'The old token stops working, and all of their sessions end.',
-    call: `POST ${path}/token`,
+    call: `POST /admin/operators/${encodeURIComponent(id)}/token`,
     fields: daysField('As before; 0 for never'),
   })} ${disable}</div>`;
 }
 
+function deletion({ id, name }: Operator): Html {
+  return html`<div class="acts">${renderDialog({
+    id: `delete-${id}`,
+    kind: 'destructive',
+    button: 'Delete',
+    title: `Delete ${name}?`,
+    text: 'You can then reuse the name. Their entries stay in the audit log.',
+    call: `DELETE /admin/operators/${encodeURIComponent(id)}`,
+  })}</div>`;
+}
+
+/** An emptied field is not sent, so the hidden one before it then lifts the limit. */
 function rightsFields(role: string, cas: readonly string[] | null): Html {
   const choices = ROLES.map((value) => [value, capitalized(roleName(value))] as const);
   return html`<label>Role ${renderSelect('role', choices, role)}</label>
-<label>Limit to these CAs <input name="cas:texts" value="${cas?.join(', ')}" placeholder="CA IDs, or * for no limit" autocomplete="off">
+<p class="note">${details(ROLES.map((value) => `${roleName(value)}: ${TASKS[value]}.`))}</p>
+${cas === null ? undefined : html`<input type="hidden" name="cas:texts" value="*">`}
+<label>Limit to these CAs <input name="cas:texts" value="${cas?.join(', ')}" placeholder="CA IDs; no limit if left empty" autocomplete="off">
 <span class="note">Only the Auditor and CA RA roles can be limited. A CA RA can still issue and revoke certificates with these CAs.</span></label>`;
 }
 
