@@ -34,6 +34,7 @@ ${sso}
 <form data-call="POST /admin/session" data-go="${back}" id="login">
 <label>Operator token <input name="token" type="password" autocomplete="current-password" required autofocus placeholder="akamu_…"></label>
 <div role="alert"></div>
+<p hidden>You are the first administrator. <b>Save your token now:</b> you need it to log in again.</p>
 <output></output>
 <p>${sso ? html`<button>Log in with a token</button>` : html`<button class="strong">Log in</button>`}</p>
 </form>

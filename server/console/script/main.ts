@@ -143,12 +143,23 @@ function succeed(source: HTMLElement, answer: Json): void {
     return;
   }
   const output = source.querySelector('output');
-  for (const each of source.querySelectorAll<HTMLElement>('label, p, .acts')) each.hidden = true;
+  // A form's hidden text is about its result.
+  for (const each of source.querySelectorAll('label, p, .acts')) each.toggleAttribute('hidden');
   const names = Object.keys(SHOWN).filter((name) => typeof answer[name] === 'string');
   const done = element('button', 'Done');
   done.type = 'button';
   done.className = 'strong';
-  done.addEventListener('click', () => leave(source));
+  const dialog = source.closest('dialog');
+  let hasUnsavedKey = 'keyPem' in answer || 'pkcs12' in answer;
+  // The key's link is the first.
+  links[0]?.addEventListener('click', () => (hasUnsavedKey = false));
+  const finish = (): void => {
+    const question = 'Close without downloading the private key? Akamu has no copy of it.';
+    if (hasUnsavedKey && !confirm(question)) dialog?.showModal();
+    else leave(source);
+  };
+  done.addEventListener('click', finish);
+  dialog?.addEventListener('close', finish);
   const buttons = element('div', '');
   buttons.className = 'acts';
   buttons.append(done);

@@ -1,0 +1,289 @@
+// What the console says about its actions in a real browser: when a response is lost, when the
+// session has ended, and when a result is shown only once. Skipped without Chromium.
+
+import { createServer, request, type ServerResponse } from 'node:http';
+import * as assert from 'uvu/assert';
+import { listen } from '../../io/http/listen.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
+import { SHIPPED } from '../../tools/repo/testing/sources.ts';
+import { PAGES } from '../routes.ts';
+import { AcmeClient } from '../testing/acme-client.ts';
+import { Member } from '../testing/member.ts';
+import { UI } from './paths.ts';
+import { type Chromium, suiteInChromium } from './testing/chromium.ts';
+
+type Loss = (reply: ServerResponse) => void;
+
+const LOSSES: { readonly [name: string]: Loss } = {
+  'a closed connection': (reply) => reply.destroy(),
+  "a proxy's 502": (reply) => reply.writeHead(502).end('<h1>Bad Gateway</h1>'),
+  "a proxy's 504 in JSON": (reply) => reply.writeHead(504).end('{"code":504,"error":"timeout"}'),
+  'a body that is cut off': (reply) => reply.end('{"serial":"0'),
+};
+const LOG_IN = 'POST /admin/session';
+
+interface Action {
+  readonly page: string;
+  readonly call: string;
+  /** Selectors of the form, and of the button that sends the call. */
+  readonly form: string;
+  readonly button: string;
+  readonly isPreview: boolean;
+}
+
+/** A browser in front of one node, with a proxy between them. */
+class Visit {
+  readonly browser: Chromium;
+  readonly node: Member;
+  origin = '';
+  token = '';
+  /** Replaces the response to each action, which then does not reach the node. */
+  loss: Loss | undefined;
+  /** The latest action that the browser has sent. */
+  sent = '';
+  readonly proxy = createServer((message, reply) => {
+    const { method = 'GET', url, headers } = message;
+    if (method !== 'GET') this.sent = `${method} ${url}`;
+    if (method !== 'GET' && this.loss) return this.loss(reply);
+    const forwarded = request(this.node.url + url, { method, headers }, (response) => {
+      response.pipe(reply.writeHead(response.statusCode!, response.headers));
+    });
+    message.pipe(forwarded.on('error', () => reply.destroy()));
+  });
+
+  constructor(browser: Chromium, node: Member) {
+    this.browser = browser;
+    this.node = node;
+  }
+
+  async post(path: string, body: object = {}): Promise<{ readonly [member: string]: string }> {
+    const response = await this.node.admin(path, body);
+    assert.is(response.status, 200, await response.clone().text());
+    return (await response.json()) as Record<string, string>;
+  }
+
+  async open(page: string): Promise<void> {
+    await this.browser.goTo(this.origin + page);
+  }
+
+  async pressOn(selector: string): Promise<void> {
+    await this.browser.run(`${find(selector)}.focus()`);
+    await this.browser.press('Enter');
+  }
+
+  async fill(selector: string, text: string): Promise<void> {
+    await this.browser.run(`${find(selector)}.value = ${JSON.stringify(text)}`);
+  }
+
+  shows(selector: string, text: string): Promise<void> {
+    const isShown = `${find(selector)}?.checkVisibility()`;
+    return this.browser.until(`${isShown} && ${find(selector)}.innerText.includes("${text}")`);
+  }
+
+  async logIn(): Promise<void> {
+    await this.fill('[name=token]', this.token);
+    await this.pressOn('#login button');
+    await this.shows('.who', 'jane');
+  }
+
+  /** As a logout in another browser does. */
+  async endSession(): Promise<void> {
+    const headers = { Authorization: `Bearer ${this.token}`, 'Content-Type': 'application/json' };
+    const response = await fetch(`${this.node.url}/admin/session`, { method: 'DELETE', headers });
+    assert.is(response.status, 200);
+  }
+
+  /** Sends an action with its fields as they are, and as if its preview were shown. */
+  async submit({ form, button }: Action): Promise<void> {
+    await this.browser.run(`{
+      const form = ${find(form)};
+      form.closest('dialog')?.showModal();
+      form.noValidate = true;
+      form.querySelector('output')?.replaceChildren('preview');
+    }`);
+    await this.pressOn(button);
+  }
+}
+
+function find(selector: string): string {
+  return `document.querySelector(${JSON.stringify(selector)})`;
+}
+
+async function withVisit(start: () => Promise<Chromium>, run: (visit: Visit) => Promise<void>) {
+  const node = await Member.start({ directory: tempDir(), name: 'a' });
+  const visit = new Visit(await start(), node);
+  try {
+    visit.origin = `http://${await listen(visit.proxy, '127.0.0.1:0', 'listen_addr')}`;
+    await run(visit);
+  } finally {
+    visit.proxy.close().closeAllConnections();
+    await Promise.allSettled([visit.browser.close(), node.close()]);
+  }
+}
+
+function asAdministrator(start: () => Promise<Chromium>, run: (visit: Visit) => Promise<void>) {
+  return withVisit(start, async (visit) => {
+    const jane = await visit.post('/admin/operators', { name: 'jane', role: 'administrator' });
+    visit.token = jane['token']!;
+    await visit.open(`${UI}/login`);
+    await visit.logIn();
+    await run(visit);
+  });
+}
+
+/** Records with which the pages offer every action. A new action may need another. */
+async function populate(visit: Visit): Promise<void> {
+  const client = new AcmeClient();
+  await client.register(visit.node);
+  await client.certificate([visit.node], 'www.example.com');
+  const listed = await visit.node.admin('/admin/certs');
+  const { items } = (await listed.json()) as { items: { serial: string }[] };
+  await visit.post('/admin/recalls/drill', { serials: items.map(({ serial }) => serial) });
+  await visit.post('/admin/certs/create', { names: ['nas.example.com'] });
+  await visit.post('/admin/eab');
+  await visit.post('/admin/operators', { name: 'gone', role: 'auditor' });
+  await visit.post('/admin/operators/gone/disable');
+}
+
+/** The actions of every page in the navigation, and of every record that those link to. */
+async function discover(visit: Visit): Promise<readonly Action[]> {
+  const paths = PAGES.map(({ path }) => UI + path);
+  const prefixes = paths.filter((path) => path.endsWith('*')).map((path) => path.slice(0, -1));
+  const pages = new Set([`${UI}/login`, ...paths.filter((path) => !path.endsWith('*'))]);
+  const actions = new Map<string, Action>();
+  for (const page of pages) {
+    await visit.open(page);
+    const links = await visit.browser.run<string[]>('[...document.links].map((a) => a.pathname)');
+    for (const link of links) if (prefixes.some((each) => link.startsWith(each))) pages.add(link);
+    const found = await visit.browser.run<Omit<Action, 'page'>[]>(`
+      [...document.querySelectorAll('[data-call]')].flatMap((element) => {
+        const { call } = element.dataset;
+        const dialog = element.closest('dialog');
+        const form = (dialog ? '#' + CSS.escape(dialog.id) : '') + ' [data-call="' + call + '"]';
+        const preview = element.querySelector('[data-preview]')?.dataset.preview;
+        return [
+          { call, form, button: form + ' button:not([type])', isPreview: false },
+          ...(preview ? [{ call: preview, form, button: form + ' [data-preview]', isPreview: true }] : []),
+        ];
+      })`);
+    // The query must survive the login too.
+    const target = page === `${UI}/certificates` ? `${page}?name=www&soonest=true` : page;
+    for (const each of found) actions.set(each.button, { ...each, page: target });
+  }
+  return [...actions.values()];
+}
+
+/** The calls that the source gives to dialogs and forms. */
+function declaredCalls(): readonly string[] {
+  const declaration = /(?:\b(?:call|preview): |data-call=)['"`]([A-Z]+ [^'"`]+)/g;
+  return SHIPPED.filter(({ path }) => path.startsWith('server/')).flatMap(({ text }) => {
+    return [...text.matchAll(declaration)].map(([, call]) => call!);
+  });
+}
+
+suiteInChromium('actions of the console', (test, start) => {
+  test('every action says what happened after a lost response and an ended session', () =>
+    asAdministrator(start, async (visit) => {
+      const { browser } = visit;
+      await populate(visit);
+      const actions = await discover(visit);
+      const declared = declaredCalls();
+      assert.ok(declared.length > 15, 'the calls in the source must be found');
+      const missing = declared.filter((call) => {
+        const pattern = new RegExp(`^${call.replace(/\$\{[^}]*\}/g, '[^/]+')}$`);
+        return !actions.some((action) => pattern.test(action.call));
+      });
+      assert.equal(missing, [], 'each call must have its whole path, and a record in populate()');
+
+      for (const action of actions) {
+        const { page, call, form, isPreview } = action;
+        await visit.open(page);
+        for (const [name, loss] of Object.entries(LOSSES)) {
+          Object.assign(visit, { loss, sent: '' });
+          await visit.submit(action);
+          await visit.shows(`${form} [role=alert]`, 'response did not arrive');
+          const alert = await browser.run<string>(`${find(`${form} [role=alert]`)}.innerText`);
+          const outcome = isPreview ? 'Nothing was changed' : 'may have been carried out';
+          assert.match(alert, outcome, `${call} after ${name}: ${alert}`);
+          assert.is(visit.sent, call);
+        }
+        visit.loss = undefined;
+        if (call === LOG_IN) continue;
+        await visit.endSession();
+        await visit.submit(action);
+        await visit.shows('#login [role=alert]', 'the action was not carried out');
+        await visit.logIn();
+        assert.is(await browser.run('location.href'), visit.origin + page, call);
+      }
+    }));
+
+  test('a login link works in an open login page, which says to save the token', () =>
+    withVisit(start, async (visit) => {
+      await visit.open('/login');
+      await visit.fill('[name=token]', 'wrong');
+      await visit.pressOn('#login button');
+      await visit.shows('[role=alert]', 'malformed operator token');
+      assert.not.match(await visit.browser.run('document.body.innerText'), 'Save your token');
+      await visit.open(`/login#first=${visit.node.first.open(Date.now())}`);
+      await visit.shows('#login', 'Save your token now');
+      await visit.shows('output', 'akamu_');
+    }));
+
+  test('a result that is shown once is neither lost by mistake nor shown again', () =>
+    asAdministrator(start, async (visit) => {
+      const { browser } = visit;
+      await browser.call('Browser.setDownloadBehavior', { behavior: 'deny' });
+      const isClosed = `!${find('dialog[open]')} && !${find('output:not(:empty)')}`;
+      for (const format of ['pem', 'pkcs12']) {
+        await visit.open(`${UI}/certificates`);
+        await browser.run('window.asked = 0; window.confirm = () => { asked++; return false; }');
+        await visit.pressOn('[data-open=create]');
+        await visit.fill('#create [name^=names]', `${format}.example.com`);
+        await visit.fill('#create [name=format]', format);
+        await visit.pressOn('#create button.strong');
+        await visit.shows('#create output', 'Done');
+        await visit.pressOn('[download$=".crt"]');
+        await visit.pressOn('output button.strong');
+        // A page cannot cancel a second Escape.
+        for (const count of [2, 3]) {
+          await browser.press('Escape');
+          await browser.until(`asked === ${count} && ${find('dialog[open]')}`);
+        }
+        await visit.pressOn('[download$=".key"], [download$=".p12"]');
+        await visit.pressOn('output button.strong');
+        await browser.until(isClosed);
+        await visit.shows('table', `${format}.example.com`);
+      }
+
+      await visit.open(`${UI}/operators`);
+      await visit.pressOn('[data-open=create]');
+      await visit.fill('#create [name=name]', 'eve');
+      // The dialog is closed before the response arrives.
+      await browser.run(`${find('#create form')}.requestSubmit(); ${find('#create')}.close()`);
+      await visit.shows('#create output', 'akamu_');
+      await browser.press('Escape');
+      await visit.shows('table', 'eve');
+      await browser.until(isClosed);
+    }));
+
+  test("emptying an operator's CAs lifts the limit, and a disabled operator can be deleted", () =>
+    asAdministrator(start, async (visit) => {
+      const eve = { name: 'eve', role: 'auditor', cas: ['default'] };
+      const { id } = await visit.post('/admin/operators', eve);
+      const confirm = async (dialog: string, cas?: string): Promise<void> => {
+        await visit.pressOn(`[data-open="${dialog}-${id}"]`);
+        if (cas !== undefined) await visit.fill('[open] label [name^=cas]', cas);
+        await visit.browser.run('window.isOld = true');
+        await visit.pressOn('[open] .acts button');
+        await visit.browser.until('!window.isOld');
+      };
+      await visit.open(`${UI}/operators`);
+      await confirm('role');
+      await visit.shows('[data-title=CAs]', 'default');
+      await confirm('role', '');
+      await visit.shows('[data-title=CAs]', 'All');
+      await confirm('disable');
+      await confirm('delete');
+      await visit.post('/admin/operators', eve);
+    }));
+}).run();
