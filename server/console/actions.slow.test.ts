@@ -201,8 +201,9 @@ suiteInChromium('actions of the console', (test, start) => {
         for (const [name, loss] of Object.entries(LOSSES)) {
           Object.assign(visit, { loss, sent: '' });
           await visit.submit(action);
-          await visit.shows(`${form} [role=alert]`, 'response did not arrive');
-          const alert = await browser.run<string>(`${find(`${form} [role=alert]`)}.innerText`);
+          const selector = `:is(${form} [role=alert], #alert):not(:empty)`;
+          await visit.shows(selector, 'response did not arrive');
+          const alert = await browser.run<string>(`${find(selector)}.innerText`);
           const outcome = isPreview ? 'Nothing was changed' : 'may have been carried out';
           assert.match(alert, outcome, `${call} after ${name}: ${alert}`);
           assert.is(visit.sent, call);
@@ -280,7 +281,7 @@ suiteInChromium('actions of the console', (test, start) => {
       await visit.open(`${UI}/operators`);
       await confirm('role');
       await visit.shows('[data-title=CAs]', 'default');
-      await confirm('role', '');
+      await confirm('role', ' ');
       await visit.shows('[data-title=CAs]', 'All');
       await confirm('disable');
       await confirm('delete');

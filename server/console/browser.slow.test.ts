@@ -338,7 +338,7 @@ suiteInChromium('pages for operators', (test, start) => {
       await until('#create [role=alert] [data-copy$=NAME]');
       assert.match(await text(), /to replace a token, run:\s+akamu operator token NAME\s+Copy/);
       assert.match(browser.troubles.pop()!, /status of 409/);
-      await pressOn('.who button');
+      await on('.who button', 'click()');
       await until('#login');
       await type('[name=token]', token);
       await browser.press('Enter');

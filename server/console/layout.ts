@@ -26,8 +26,8 @@ export function frame(
 <nav aria-label="Main">${navigation(pages, viewer)}<span>For clients</span><a href="${viewer.baseUrl}/">Start page</a></nav>
 ${pages.map(searchBox)}
 <form class="who" data-call="DELETE /admin/session" data-go="${UI}/login"><span>${caller.name}<span class="role"> · ${roleName(caller.role)}</span></span>
-<button class="plain">Log out</button><div role="alert"></div></form>
-<main id="main">
+<button class="plain">Log out</button></form>
+<main id="main"><div id="alert" role="alert"></div>
 ${unreachable.length === 0 ? undefined : html`<p class="notice"><b>This page may be incomplete:</b> ${unreachableText(unreachable)}.</p>`}
 ${content}
 </main>

@@ -55,7 +55,6 @@ nav span { margin: 1rem .6rem .2rem; font-size: .75rem; font-weight: 600; color:
 .find input { width: 27rem; text-overflow: ellipsis; background: var(--paper); }
 .who { grid-area: who; gap: .8rem; color: var(--soft); }
 .who > span { max-width: 20rem; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
-.who [role=alert] { position: absolute; z-index: 1; top: 3.2rem; right: 1rem; max-width: min(26rem, 100vw - 2rem); }
 .shell main { grid-area: main; width: 100%; max-width: 96rem; min-width: 0; margin: 0; padding: 1.4rem 1.75rem 3rem; }
 .heading { display: flex; flex-wrap: wrap; align-items: center; justify-content: space-between; gap: .6rem 1.5rem; margin-bottom: 1rem; }
 .heading > :first-child { flex: 1 1 14rem; min-width: 0; }

@@ -296,11 +296,11 @@ function leave({ dataset }: HTMLElement): void {
   else location.assign(dataset['go']);
 }
 
-/** A suffix, as in `name:integer`, gives a field's type. Empty fields are not sent. */
+/** A suffix, as in `name:integer`, gives a field's type. Blank fields are not sent. */
 function fieldsOf(form: HTMLFormElement): Json {
   const found = [...new FormData(form)].flatMap(([field, text]): [string, unknown][] => {
     const [name = '', type] = field.split(':');
-    if (text === '') return [];
+    if (String(text).trim() === '') return [];
     if (type === 'integer') return [[name, Number(text)]];
     // Only the server can tell where the items of a `list` end.
     if (type === 'list') return [[name, [text]]];
@@ -357,7 +357,7 @@ function readFragment(): void {
 }
 
 function showAlert(source: HTMLElement, text: string, command?: string): void {
-  const alert = source.querySelector('[role=alert]');
+  const alert = source.querySelector('[role=alert]') ?? document.getElementById('alert');
   alert?.replaceChildren(...(text === '' ? [] : [text]));
   if (command === undefined) return;
   alert?.append(': ', withCopyButton(element('code', command), 'copyable command', command));

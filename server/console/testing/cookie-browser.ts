@@ -77,6 +77,7 @@ export function headersOfScript(script: string): Record<'poll' | 'action', Sent[
     fetch: (_: string, { headers = {} }: Sent) => new Promise(() => sent.push(headers)),
     document: {
       addEventListener: listeners.set.bind(listeners),
+      getElementById: () => null,
       querySelector: () => null,
       querySelectorAll: (selector: string) => (selector === '[data-live]' ? [form] : []),
     },

@@ -14,9 +14,8 @@ export function loginStatus(operator: Operator, nowMs: number) {
   return (tokenExpiresMs ?? Infinity) <= nowMs && !hasCertificate ? 'expired' : status;
 }
 
-/** A server of an earlier release sends neither an expiry nor a fingerprint. */
 export function loginMethods(operator: Operator, nowMs: number): readonly string[] {
-  const { status, tokenExpiresMs: endMs, hasCertificate, certificateFingerprint } = operator;
+  const { status, tokenExpiresMs: endMs, certificateFingerprint } = operator;
   if (operator.ssoIssuer !== undefined) {
     const { lastLogin } = operator;
     const time = lastLogin ? [`last login ${formatSecond(lastLogin.atMs)}`] : [];
@@ -26,8 +25,8 @@ export function loginMethods(operator: Operator, nowMs: number): readonly string
   const expiry = endMs
     ? `${endMs > nowMs ? 'expires' : 'expired'} ${formatDate(endMs)}`
     : 'never expires';
-  const fingerprint = certificateFingerprint?.slice(0, FINGERPRINT_DIGITS) ?? '(mTLS)';
-  return [`token, ${expiry}`, ...(hasCertificate ? [`client certificate ${fingerprint}`] : [])];
+  const fingerprint = certificateFingerprint?.slice(0, FINGERPRINT_DIGITS);
+  return [`token, ${expiry}`, ...(fingerprint ? [`client certificate ${fingerprint}`] : [])];
 }
 
 /** Who the provider says that a person is. */

@@ -14,6 +14,7 @@ const JANE: Operator = {
   ...{ createdMs: null, createdBy: null, tokenExpiresMs: null },
   ...{ hasCertificate: false, certificateFingerprint: null },
 };
+const CERTIFIED = { hasCertificate: true, certificateFingerprint: 'ab'.repeat(32) };
 const SSO = { ssoIssuer: 'https://id.test' };
 const LOGIN = { atMs: NOW_MS, clientId: 'c', subject: 's', isPairwise: false, claim: 'groups' };
 const LOGGED_IN = { ...SSO, lastLogin: { ...LOGIN, values: ['pki'] } };
@@ -25,9 +26,9 @@ test('the status and the login methods follow from the record', () => {
     [{ status: 'disabled', hasLostRole: true }, 'disabled', /^$/],
     [{ tokenExpiresMs: NOW_MS + 1 }, 'active', /^token, expires 2030-01-10$/],
     [{ tokenExpiresMs: NOW_MS }, 'expired', /^token, expired 2030-01-10$/],
-    [{ tokenExpiresMs: NOW_MS, hasCertificate: true }, 'active', /^token, expired.*certificate/],
+    [{ ...CERTIFIED, tokenExpiresMs: NOW_MS }, 'active', /^token, expired.*certificate/],
     [{ tokenExpiresMs: NOW_MS, status: 'disabled' }, 'disabled', /^$/],
-    [{ hasCertificate: true }, 'active', /\|client certificate \(mTLS\)$/],
+    [CERTIFIED, 'active', /\|client certificate (ab){8}$/],
     [SSO, 'active', /^single sign-on, https:\/\/id.test$/],
     [
       LOGGED_IN,
@@ -82,7 +83,7 @@ test('the role menu explains each role', () => {
   const { markup } = OPERATOR_PAGES[0]!.render({ operators: [] }, { nowMs: NOW_MS } as Viewer);
   const roles = [...markup.matchAll(/<option[^>]*>([^<]+)/g)];
   assert.is(roles.length, 4);
-  for (const [, role] of roles) assert.match(markup, `>${role}: `);
+  for (const [, role] of roles) assert.match(markup, `<b>${role}</b>`);
 });
 
 test.run();

@@ -1,7 +1,7 @@
 // The list of operators, with the dialogs that add, change and disable them.
 // Invariant: no page contains a token; only the response to its creation does.
 
-import { ROLES, type Role } from '../../../core/lib/role.ts';
+import { ROLES } from '../../../core/lib/role.ts';
 import { renderDialog, renderSelect } from '../../console/controls.ts';
 import { badge, capitalized, dateTime, day, roleName } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
@@ -40,12 +40,10 @@ const PEOPLE_COLUMNS: readonly Column[] = [
   ['', 'end'],
 ];
 
-const TASKS: { readonly [role in Role]: string } = {
-  auditor: 'views certificates, accounts and logs',
-  ca_ra: 'also issues and revokes certificates, and creates EAB keys',
-  ca_operations: 'also recalls certificates, revokes EAB keys and views settings',
-  administrator: 'also manages operators, accounts, CAs and nodes',
-};
+const ROLE_NOTE = html`<p class="note"><b>Auditor</b> views certificates, accounts and logs.
+<br><b>CA RA</b> also issues and revokes certificates, and creates EAB keys.
+<br><b>CA operations</b> also recalls certificates, revokes EAB keys and views settings.
+<br><b>Administrator</b> also manages operators, accounts, CAs and nodes.</p>`;
 
 function operatorsPage(
   { operators }: { readonly operators: readonly Operator[] },
@@ -146,7 +144,7 @@ function deletion({ id, name }: Operator): Html {
 function rightsFields(role: string, cas: readonly string[] | null): Html {
   const choices = ROLES.map((value) => [value, capitalized(roleName(value))] as const);
   return html`<label>Role ${renderSelect('role', choices, role)}</label>
-<p class="note">${details(ROLES.map((value) => `${roleName(value)}: ${TASKS[value]}.`))}</p>
+${ROLE_NOTE}
 ${cas === null ? undefined : html`<input type="hidden" name="cas:texts" value="*">`}
 <label>Limit to these CAs <input name="cas:texts" value="${cas?.join(', ')}" placeholder="CA IDs; no limit if left empty" autocomplete="off">
 <span class="note">Only the Auditor and CA RA roles can be limited. A CA RA can still issue and revoke certificates with these CAs.</span></label>`;
