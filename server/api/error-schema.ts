@@ -40,6 +40,7 @@ export const ERROR: Schema = object('Error', 'The request failed.', {
       command: text('The command.'),
     }),
   ),
+  field: optional(text('The invalid field or query parameter, if known.')),
   isDuplicate: optional(flag('True if this node has stopped because a copy of it is running.')),
   mistakes: optional(list(CONFIG_ERROR, 'Only with `invalid_config`.')),
 });

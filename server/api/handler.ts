@@ -203,7 +203,8 @@ export class OperatorRoutes {
     } catch (error) {
       if (error instanceof Stopped) return this.#notReady();
       if (!(error instanceof BadRequest)) throw error;
-      return refusal('invalid_request', error.message, error.fix);
+      const { message, fix, field } = error;
+      return refusal('invalid_request', message, fix, field === undefined ? {} : { field });
     }
   }
 

@@ -91,7 +91,7 @@ test('the effective configuration is shown, and empty form fields are ignored', 
 
 test('an invalid search is rejected with a suggested fix', async () => {
   const refusals: [status: number, path: string, fix: RegExp][] = [
-    [400, 'certs?serial=XY', /lowercase hex/],
+    [400, 'certs?serial=XY', /hex digits/],
     [400, 'certs?endsAfter=tomorrow', /2027-01-31/],
     [400, 'certs?endsAfter=2027-13-31', /2027-01-31/],
     [400, 'certs?after=x', /"next"/],

@@ -6,7 +6,7 @@ import { done, type Refusal, type Result, refusal } from '../../core/runtime/res
 import { StoreError } from '../../io/store/store.ts';
 import { within } from '../../io/timeout.ts';
 import { MAX_ITEMS, PAGE_ITEMS, type Position, parseCursor } from './find.ts';
-import { BadRequest, optionalText } from './shape.ts';
+import { badField, optionalText } from './shape.ts';
 
 /** The query parameters for pagination. */
 export const PAGING = {
@@ -36,10 +36,7 @@ export function parsePaging(query: {
   const { after, limit = PAGE_ITEMS } = query;
   const position = after === undefined ? undefined : parseCursor(after);
   if (after !== undefined && position === undefined) {
-    throw new BadRequest(
-      '"after" is not a valid cursor',
-      'send the "next" value of the previous page',
-    );
+    throw badField('after', 'is not a valid cursor', 'send the "next" value of the previous page');
   }
   return { after: position, limit };
 }
@@ -51,10 +48,7 @@ export function parseTimeParameter(name: string, text: string | undefined): numb
   const ms = isTime ? Date.parse(text) : Number.NaN;
   // Date.parse turns February 30 into a day in March.
   if (ms >= 0 && parseTime(`${text.slice(0, 10)}T00:00:00Z`) !== undefined) return ms;
-  throw new BadRequest(
-    `"${name}" is not a valid date`,
-    'use UTC, as in 2027-01-31 or 2027-01-31T12:00Z',
-  );
+  throw badField(name, 'is not a valid date', 'use UTC, as in 2027-01-31 or 2027-01-31T12:00Z');
 }
 
 export function notFound(error: string): Refusal {

@@ -4,13 +4,14 @@
 
 import type { Advice } from '../../core/lib/explanation.ts';
 import { isJsonObject } from '../../core/lib/json.ts';
+import { isBlank } from '../../io/printable.ts';
 
 interface Common {
   /** One sentence, for the documentation. */
   readonly doc: string;
   readonly optional?: true;
-  /** An empty query parameter is passed on, instead of counting as absent. */
-  readonly keepsEmpty?: true;
+  /** An empty query parameter is an error, instead of counting as absent. */
+  readonly refusesEmpty?: true;
   /** Shown in error messages and in the documentation. */
   readonly example: string | number | boolean | readonly string[];
   /** Its command-line option. `name` and `doc` default to the member's. */
@@ -56,11 +57,17 @@ export function optionalFlag(example: boolean, doc: string, option?: Common['opt
 /** An invalid request. The message says what is wrong, and `fix` how to correct it. */
 export class BadRequest extends Error {
   readonly fix: string | Advice;
+  readonly field: string | undefined;
 
-  constructor(message: string, fix: string | Advice) {
+  constructor(message: string, fix: string | Advice, field?: string) {
     super(message);
     this.fix = fix;
+    this.field = field;
   }
+}
+
+export function badField(name: string, problem: string, fix: string): BadRequest {
+  return new BadRequest(`"${name}" ${problem}`, fix, name);
 }
 
 const MAX_LENGTH = 4_096;
@@ -73,7 +80,7 @@ export function readBody(shape: Shape, body: unknown = {}): Values<Shape> {
   return read(shape, new Map(Object.entries(body)), 'field');
 }
 
-/** Validates a query string. Throws a BadRequest. */
+/** Validates a query string, and drops the spaces around its values. Throws a BadRequest. */
 export function readQuery(shape: Shape, query: URLSearchParams): Values<Shape> {
   const found = new Map<string, unknown>();
   for (const name of new Set(query.keys())) {
@@ -81,11 +88,15 @@ export function readQuery(shape: Shape, query: URLSearchParams): Values<Shape> {
     // `getAll` scans the whole query, so it must not run for every name that a client invents.
     const values = member === undefined ? [''] : query.getAll(name);
     // HTML forms also submit fields that were left empty.
-    if (member?.optional && !member.keepsEmpty && values.every((value) => value === '')) continue;
-    if (member?.type === 'texts') found.set(name, values);
+    if (member?.optional && !member.refusesEmpty && values.every((value) => value === '')) continue;
+    // A blank filter would match everything, and its matches may be about to be revoked.
+    if (member?.optional && values.every(isBlank))
+      throw badField(name, 'is blank', 'give it a value, or leave it out');
+    const texts = values.map((value) => value.trim());
+    if (member?.type === 'texts') found.set(name, texts);
     else if (values.length > 1)
-      throw new BadRequest(`duplicate query parameter "${name}"`, 'send it only once');
-    else found.set(name, fromText(member, values[0]!));
+      throw new BadRequest(`duplicate query parameter "${name}"`, 'send it only once', name);
+    else found.set(name, fromText(member, texts[0]!));
   }
   return read(shape, found, 'query parameter');
 }
@@ -94,7 +105,7 @@ function read(shape: Shape, found: ReadonlyMap<string, unknown>, noun: string): 
   const values: { [member: string]: unknown } = {};
   for (const name of found.keys()) {
     if (!Object.hasOwn(shape, name)) {
-      throw new BadRequest(`unknown ${noun} "${name}"`, namesFix(shape));
+      throw new BadRequest(`unknown ${noun} "${name}"`, namesFix(shape), name);
     }
   }
   for (const [name, member] of Object.entries(shape)) {
@@ -104,7 +115,7 @@ function read(shape: Shape, found: ReadonlyMap<string, unknown>, noun: string): 
       throw new BadRequest(`missing ${noun} "${name}"`, valueFix(member));
     }
     const error = memberError(member, value);
-    if (error !== undefined) throw new BadRequest(`"${name}" ${error}`, valueFix(member));
+    if (error !== undefined) throw badField(name, error, valueFix(member));
     values[name] = value;
   }
   return values as Values<Shape>;

@@ -4,7 +4,7 @@
 import { isBlank } from '../../io/printable.ts';
 import type { Inputs, Member, Shape } from '../api/shape.ts';
 import { requireChoice } from './choice.ts';
-import { listOption, type Option, type OptionValues, UsageError } from './command.ts';
+import { listOption, type Option, type OptionValues, textOption, UsageError } from './command.ts';
 
 /** The options for these members, by default all of them. */
 export function routeOptions<S extends Shape>(
@@ -20,7 +20,7 @@ export function readRouteOptions<S extends Shape>(shape: S, values: OptionValues
     const option = toOption(key, member);
     if (option === undefined || !values.has(option.name)) return [];
     const { name, choices, isList } = option;
-    const value = isList ? listOption(values, name) : values.get(name);
+    const value = isList ? listOption(values, name) : (textOption(values, name)?.trim() ?? true);
     if (typeof value === 'string' && isBlank(value)) {
       throw new UsageError({ problem: `--${name} is blank`, fix: 'give it a value' });
     }

@@ -116,7 +116,7 @@ function indented(text: string, width: number): string {
 /** A UTC date or time, in Unix milliseconds. */
 export function timeOption(values: OptionValues, name: string): number | undefined {
   try {
-    return parseTimeParameter(name, textOption(values, name));
+    return parseTimeParameter(name, textOption(values, name)?.trim());
   } catch {
     throw new UsageError(`--${name} must be a UTC date or time, such as 2027-01-31`);
   }

@@ -8,7 +8,7 @@ import type { IncomingMessage } from 'node:http';
 import { httpStatus } from '../../core/admin/response.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import { adviceOf, type Refusal } from '../../core/runtime/result.ts';
-import { printableData } from '../../io/printable.ts';
+import { isBlank, printableData } from '../../io/printable.ts';
 import { withCookie } from '../api/answer.ts';
 import { isEncrypted, isLocalConnection, queryString } from '../api/caller.ts';
 import { type Answers, HTTPS_REQUIRED } from '../api/handler.ts';
@@ -68,7 +68,9 @@ export function openConsole(site: () => Site): Console {
       const search = new URLSearchParams(page.search.query(text.trim()));
       return Promise.resolve(goTo(`${UI}${path}?${search.toString()}`));
     }
-    return page && render(path, query, message, fetchApi, site(), ssoUrl);
+    // A form also sends the fields that were left blank.
+    const filled = new URLSearchParams([...query].filter(([, value]) => !isBlank(value)));
+    return page && render(path, filled, message, fetchApi, site(), ssoUrl);
   };
 }
 

@@ -30,7 +30,7 @@ export function newToken(operator: string = toId(randomBytes(16))): NewToken {
 export function readToken(
   text: string,
 ): Extract<OperatorProof, { readonly kind: 'token' }> | undefined {
-  const [, operator, secret] = TOKEN.exec(text) ?? [];
+  const [, operator, secret] = TOKEN.exec(text.trim()) ?? [];
   if (operator === undefined || secret === undefined) return undefined;
   return { kind: 'token', operator, credential: credentialOf(secret) };
 }

@@ -2,11 +2,12 @@
 
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
+import { serialDigits } from '../../../../core/lib/serial.ts';
 import type { Refusal } from '../../../../core/runtime/result.ts';
 import { loadRecords } from '../../../api/find.ts';
 import { OutOfScope, route } from '../../../api/route.ts';
 import { found, notFound, PAGING, parsePaging, parseTimeParameter } from '../../../api/search.ts';
-import { BadRequest } from '../../../api/shape.ts';
+import { badField } from '../../../api/shape.ts';
 import { findAuthority, issuerStandings } from '../../ca/issuers.ts';
 import { showCertificate } from '../queries/certificates.ts';
 import { addressFilter } from '../queries/clients.ts';
@@ -22,7 +23,6 @@ import { CERTIFICATE_QUERY } from './parameters.ts';
 import { CERTIFICATE_DETAILS, CERTIFICATE_LIST, SAME_HOLDER } from './schemas/certificates.ts';
 
 const UNKNOWN = 'certificate not found';
-const SERIAL = /^[0-9a-f]{1,40}$/;
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -41,22 +41,18 @@ export const CERTIFICATE_ROUTES = [
     returns: CERTIFICATE_LIST,
     query: { ...CERTIFICATE_QUERY, ...PAGING, ...LIST_OPTIONS },
     run: async ({ caller: { cas }, node, query, server }) => {
-      const { endsAfter, endsBefore, issuedAfter, issuedBefore, serial, ...rest } = query;
-      if (serial !== undefined && !SERIAL.test(serial)) {
-        throw new BadRequest(
-          '"serial" is not a valid serial number',
-          'use lowercase hex without colons',
-        );
+      const { endsAfter, endsBefore, issuedAfter, issuedBefore, ...rest } = query;
+      const serial = query.serial && serialDigits(query.serial);
+      if (query.serial !== undefined && serial === undefined) {
+        throw badField('serial', 'is not a valid serial number', 'use up to 40 hex digits');
       }
       if (query.progress !== undefined && query.recall === undefined) {
-        throw new BadRequest('"progress" needs "recall"', 'add the name of a recall');
+        throw badField('progress', 'needs "recall"', 'add the name of a recall');
       }
       refuseBlankNames(query);
       if (query.nearMisses && (query.exactName === undefined || query.name !== undefined)) {
-        throw new BadRequest(
-          '"nearMisses" applies only to "exactName"',
-          'send "exactName" without "name"',
-        );
+        const fix = 'send "exactName" without "name"';
+        throw badField('nearMisses', 'applies only to "exactName"', fix);
       }
       const span = {
         endsAfterMs: parseTimeParameter('endsAfter', endsAfter),

@@ -2,7 +2,7 @@
 // Invariant: a blank is an error, because it would match every name that has a space.
 
 import { isBlank } from '../../../../io/printable.ts';
-import { BadRequest } from '../../../api/shape.ts';
+import { badField } from '../../../api/shape.ts';
 import { withoutType } from '../queries/names.ts';
 
 const FILTERS = ['name', 'exactName'] as const;
@@ -15,12 +15,5 @@ export function isBlankName(text: string | undefined): boolean {
 
 export function refuseBlankNames(query: NameFilters): void {
   const blank = FILTERS.find((filter) => isBlankName(query[filter]));
-  if (blank) throw new BadRequest(`"${blank}" is blank`, 'send a name, or leave the parameter out');
-}
-
-/** The console's forms also send the fields that were left blank. */
-export function withoutBlankNames(query: URLSearchParams): URLSearchParams {
-  const params = new URLSearchParams(query);
-  for (const filter of FILTERS) if (isBlank(query.get(filter) ?? '')) params.delete(filter);
-  return params;
+  if (blank) throw badField(blank, 'is blank', 'send a name, or leave the parameter out');
 }

@@ -22,7 +22,7 @@ const EXACT_NAME = {
     value: 'NAME',
   }),
   // A script's unset variable must not select everything.
-  keepsEmpty: true,
+  refusesEmpty: true,
 } as const;
 const CLIENT = {
   address: optionalText('10.0.0.7', "Filter by the client's IP address.", { value: 'IP' }),
@@ -47,10 +47,7 @@ export const CERTIFICATE_QUERY = {
       'look-alike name, and those whose subject has the name only as an LDAP container (such as ' +
       '`CN=Users`) or as the contact email of a server or a CA.',
   ),
-  serial: optionalText('0a1b', 'Filter by serial number prefix, in lowercase hex.', {
-    value: 'SERIAL',
-    doc: 'Filter by serial number prefix.',
-  }),
+  serial: optionalText('0a1b', 'Filter by serial number prefix.', { value: 'SERIAL' }),
   account: optionalText('ID', 'Filter by account ID, or `imported`.', { value: 'ID' }),
   source: {
     ...optionalText(

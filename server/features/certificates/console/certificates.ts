@@ -26,7 +26,6 @@ import { UI } from '../../../console/paths.ts';
 import { type Column, hrefWith, renderResults } from '../../../console/tables.ts';
 import type { CaList } from '../../ca/api/authorities.ts';
 import type { CertificateList } from '../api/certificate-list.ts';
-import { withoutBlankNames } from '../api/name-filters.ts';
 import { manualDialogs } from '../manual/dialogs.ts';
 import { MAX_EXPORTED } from '../queries/certificate-export.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
@@ -52,7 +51,7 @@ const SOURCES: readonly Choice[] = [
 
 /** The API query. It excludes Akamu's own certificates unless the search could be for one. */
 export function certificateQuery(query: URLSearchParams): URLSearchParams {
-  const params = withoutBlankNames(query);
+  const params = new URLSearchParams(query);
   const isExact = ['serial', 'key', 'account', 'recall'].some((name) => query.get(name));
   if (!query.get('source')) params.set('source', isExact ? 'all' : 'users');
   // The form still sends it after its recall field was cleared.

@@ -2,7 +2,6 @@
 
 import { serialPrefix } from '../../../../core/lib/serial.ts';
 import { type ConsolePage, consolePage } from '../../../console/page.ts';
-import { withoutBlankNames } from '../api/name-filters.ts';
 import { accountPage, accountsPage } from './accounts.ts';
 import { certificatePage } from './certificate.ts';
 import { certificateQuery, certificatesPage } from './certificates.ts';
@@ -34,7 +33,6 @@ export const CERTIFICATE_PAGES: readonly ConsolePage[] = [
     title: 'Orders',
     section: 'Issuance',
     routes: ['/admin/orders'],
-    query: withoutBlankNames,
     render: ordersPage,
   }),
   consolePage({

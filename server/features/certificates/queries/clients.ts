@@ -10,7 +10,7 @@ import {
 } from '../../../../core/features/acme/records/enrolled.ts';
 import { storedSender } from '../../../../core/features/acme/records/records.ts';
 import { canonicalIp, mappedIpv4 } from '../../../../core/lib/names/ip-address.ts';
-import { BadRequest } from '../../../api/shape.ts';
+import { badField } from '../../../api/shape.ts';
 
 export interface ClientDetails {
   readonly address?: string;
@@ -45,7 +45,7 @@ export function matchesClient(
 /** A query's `address`, spelled as it is stored. Throws BadRequest. */
 export function addressFilter({ address }: ClientFilter): Pick<ClientDetails, 'address'> {
   if (address === undefined) return {};
-  const canonical = mappedIpv4(address.trim()) ?? canonicalIp(address.trim());
+  const canonical = mappedIpv4(address) ?? canonicalIp(address);
   if (canonical !== undefined) return { address: canonical };
-  throw new BadRequest('"address" is not an IP address', 'use a whole address, such as 10.0.0.7');
+  throw badField('address', 'is not an IP address', 'use a whole address, such as 10.0.0.7');
 }
