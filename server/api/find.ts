@@ -67,9 +67,9 @@ export function afterCursor(position: Position | undefined, direction: 'ASC' | '
   };
 }
 
-export function all(conditions: readonly Sql[]): Sql {
+export function all(conditions: readonly Sql[], operator: 'AND' | 'OR' = 'AND'): Sql {
   return {
-    sql: conditions.map(({ sql }) => `(${sql})`).join(' AND '),
+    sql: conditions.map(({ sql }) => `(${sql})`).join(` ${operator} `),
     values: conditions.flatMap(({ values }) => values),
   };
 }

@@ -31,7 +31,7 @@ import type { ACCOUNT_QUERY } from '../api/parameters.ts';
 import type { ACCOUNT_DETAILS, ACCOUNT_PAGE } from '../api/schemas/accounts.ts';
 import { clientDetails, matchesClient } from './clients.ts';
 import { accountKeysQuery } from './eab-keys.ts';
-import { isLike, patternOf, termsLike } from './patterns.ts';
+import { isLike, patternOf, spellingsOf, termsLike } from './patterns.ts';
 import { recordSource } from './record-reader.ts';
 import { requesterOf } from './requesters.ts';
 
@@ -113,7 +113,8 @@ function inState(state: string): Sql {
 
 /** A token's subject counts as a contact. It has no term, so this reads the accounts without a key. */
 function hasContact(reader: Reader, text: string): Sql {
-  const { sql, values } = termsLike(TERMS.contact, text);
+  const contacts = spellingsOf(text).map((each) => termsLike(TERMS.contact, each));
+  const { sql, values } = all(contacts, 'OR');
   // Databases differ in how they lower other letters. `matches` compares them.
   const pattern = patternOf(TERMS.contact, text).replace(/\P{ASCII}+/gu, '%');
   const subjects = fieldQuery(reader.dialect, 'account', ['made', 'value', 'workload', 'subject']);

@@ -33,8 +33,9 @@ export async function findBindings(
   { kid, after, limit }: BindingSearch,
   config?: Config,
 ): Promise<Page<BindingItem>> {
-  const sql = `id > ? AND id LIKE ? ESCAPE '!' ORDER BY id LIMIT ${limit + 1}`;
-  const rows = await recordsWhere(reader, 'eab', sql, [after ?? '', patternOf('kid:', kid ?? '')]);
+  const sql = `id > ? AND lower(id) LIKE ? ESCAPE '!' ORDER BY id LIMIT ${limit + 1}`;
+  const pattern = patternOf('kid:', kid?.toLowerCase() ?? '');
+  const rows = await recordsWhere(reader, 'eab', sql, [after ?? '', pattern]);
   const records = rows.slice(0, limit);
   const isMore = rows.length > limit;
   const items = records.map((record) => itemOf(record, config));

@@ -15,6 +15,7 @@ import { nameKey } from '../../../../core/features/acme/records/whole-names.ts';
 import { isStorable } from '../../../../io/store/row.ts';
 import { oneOf, type Sql } from '../../../api/find.ts';
 import { withoutType } from './names.ts';
+import { isLike } from './patterns.ts';
 
 /** The certificate's own name that the text spells, if it has one. */
 export function matchedName(record: StoredRecord, text: string): string | undefined {
@@ -24,6 +25,19 @@ export function matchedName(record: StoredRecord, text: string): string | undefi
 export function findName(names: readonly string[], text: string): string | undefined {
   const keys = keysOf(text);
   return names.find((name) => keys.includes(nameKey(name)));
+}
+
+/** Whether the filter `name` matches. */
+export function isNameLike(name: string, text: string): boolean {
+  return isLike(termOf(TERMS.name, withoutType(name)), TERMS.name, withoutType(text));
+}
+
+/** The names that a search matched come first, because a row shows only a few. */
+export function matchesFirst(names: readonly string[], text: string | null): readonly string[] {
+  if (text === null) return names;
+  const rank = (name: string): number =>
+    findName([withoutType(name)], text) ? 0 : isNameLike(name, text.trim()) ? 1 : 2;
+  return names.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** The condition on `search_terms t` for the certificates that may have this name. */

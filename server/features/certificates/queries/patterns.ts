@@ -1,9 +1,18 @@
 // Matches search terms against a substring, or against a pattern with the wildcard `*`.
 
+import { domainToUnicode } from 'node:url';
 import { foldTerm } from '../../../../core/features/acme/records/search-terms.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { findDistinctTerms, type TermPattern } from '../../../../io/store/sql/distinct-terms.ts';
-import { LONG_LIST, oneOf, type Sql } from '../../../api/find.ts';
+import { all, LONG_LIST, oneOf, paddedChunks, type Sql } from '../../../api/find.ts';
+
+/** Domains are stored in A-labels (RFC 5890), which a part of a Unicode name cannot be converted to. */
+const ANY_IDN = '*xn--*';
+
+/** The search strings that find every candidate for this one. `isLike` decides among them. */
+export function spellingsOf(text: string): readonly string[] {
+  return /\P{ASCII}/u.test(text) ? [text, ANY_IDN] : [text];
+}
 
 /**
  * Converts a search string to a LIKE pattern: a substring match, or a whole match if it contains
@@ -14,8 +23,13 @@ export function patternOf(field: string, text: string): string {
   return text.includes('*') ? escaped.replaceAll('*', '%') : `%${escaped}%`;
 }
 
-/** Whether `termsLike(field, text)` finds this term. */
+/** Whether a search string matches this term, as it is stored or with its domain in Unicode. */
 export function isLike(term: string, field: string, text: string): boolean {
+  const decoded = term.replace(/\bxn--[a-z\d-]+/g, (label) => domainToUnicode(label) || label);
+  return matches(term, field, text) || matches(decoded, field, text.normalize());
+}
+
+function matches(term: string, field: string, text: string): boolean {
   const folded = foldTerm(field, text);
   const [first = '', ...middle] = (text.includes('*') ? folded : `*${folded}*`).split('*');
   const last = middle.pop()!;
@@ -49,16 +63,17 @@ export async function resolveTerms(
 ): Promise<Sql> {
   const terms: string[] = [];
   const ranges: Sql[] = [];
+  const idns: string[] = [];
   for (const field of [fields].flat()) {
     const found = await findDistinctTerms(reader, termPattern(field, text), LONG_LIST + 1);
     terms.push(...found);
     if (found.length > 0) ranges.push(termsLike(field, text));
+    if (!spellingsOf(text).includes(ANY_IDN)) continue;
+    for (const term of await findDistinctTerms(reader, termPattern(field, ANY_IDN), 2 ** 30))
+      if (isLike(term, field, text)) idns.push(term);
   }
-  if (terms.length <= LONG_LIST) return oneOf('t.term', terms);
-  return {
-    sql: ranges.map(({ sql }) => `(${sql})`).join(' OR '),
-    values: ranges.flatMap(({ values }) => values),
-  };
+  if (terms.length + idns.length <= LONG_LIST) return oneOf('t.term', [...terms, ...idns]);
+  return all([...ranges, ...paddedChunks(idns).map((part) => oneOf('t.term', part))], 'OR');
 }
 
 /** A fixed prefix narrows the index range. */
