@@ -28,8 +28,9 @@ import type { Inputs } from '../../../api/shape.ts';
 import type { ORDER_QUERY } from '../api/parameters.ts';
 import type { AUTHORIZATION_ITEM, ORDER_DETAILS, ORDER_PAGE } from '../api/schemas/orders.ts';
 import { clientDetails, matchesClient } from './clients.ts';
-import { findName, keysOf } from './exact-name.ts';
-import { patternOf } from './patterns.ts';
+import { findName, isNameLike, keysOf } from './exact-name.ts';
+import { withoutType } from './names.ts';
+import { patternOf, spellingsOf } from './patterns.ts';
 import { parseFailure } from './problems.ts';
 import { recordSource } from './record-reader.ts';
 import type { OrderState } from './states.ts';
@@ -51,9 +52,9 @@ export async function findOrders(
   search: OrderSearch,
   nowMs: number,
 ): Promise<Page<OrderItem>> {
-  const { limit, state, address, userAgent, exactName } = search;
+  const { limit, state, address, userAgent, name, exactName } = search;
   const examined =
-    (state ?? address ?? userAgent ?? exactName) === undefined
+    (state ?? address ?? userAgent ?? name ?? exactName) === undefined
       ? limit
       : Math.max(limit, MAX_EXAMINED);
   const conditions = all([...conditionsOf(search, nowMs), afterCursor(search.after, 'DESC')]);
@@ -73,6 +74,7 @@ export async function findOrders(
       const order = details.get(id);
       if (order === undefined || (state !== undefined && order.state !== state)) continue;
       if (!matchesClient(order, search)) continue;
+      if (name !== undefined && !order.names.some((each) => isNameLike(each, name))) continue;
       if (exactName !== undefined && findName(order.names, exactName) === undefined) continue;
       const { authorizations: _, ...item } = order;
       items.set(id, item);
@@ -95,7 +97,8 @@ function conditionsOf(
 ): readonly Sql[] {
   const found: Sql[] = [];
   if (account !== undefined) found.push({ sql: 't.owner = ?', values: [account] });
-  if (name !== undefined) found.push(withName([patternOf(TERMS.name, name)]));
+  if (name !== undefined)
+    found.push(withName(spellingsOf(withoutType(name)).map((each) => patternOf(TERMS.name, each))));
   if (exactName !== undefined) {
     // This only finds candidates. Databases differ in how they fold other characters.
     found.push(
