@@ -97,6 +97,7 @@ ${filterForm(
   ...activeFields(query, [['node', 'Node ID']]),
   html`<label>Type ${renderSelect('type', Object.entries(TYPES), query.get('type'))}</label>`,
   dateField(query, 'since', 'Since'),
+  dateField(query, 'until', 'Before'),
 )}
 ${results}`;
 }

@@ -17,6 +17,9 @@ const EVENT_TYPES = [
 export type EventType = (typeof EVENT_TYPES)[number];
 
 export const AUDIT_FILTERS = {
+  until: optionalText('2027-02-01', 'Only entries before this UTC date or time.', {
+    value: 'DATE',
+  }),
   actor: optionalText('jane', 'Only actions of this operator, account ID or IP address.', {
     value: 'ACTOR',
   }),

@@ -130,6 +130,11 @@ onEachDatabase('audit chains', {
       after = parseCursor(next ?? '');
     } while (after !== undefined && listed.length <= times.length);
     assert.equal(listed, times.toReversed());
+    const early = await findAudit(database.reader, { words: [], limit: 50, untilMs: 6 });
+    assert.equal(
+      early.items.map(({ event }) => Date.parse(event.at)),
+      [5, 4, 3, 2, 1],
+    );
   },
   'each chain without its last page is found, whatever its name': async ({ reader, write }) => {
     const chains = ['A', '_', 'a', 'a-clients', 'a0'];

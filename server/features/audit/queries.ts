@@ -2,6 +2,7 @@
 // verification (core/features/audit/page.ts). Invariant: lines are returned as stored, and a query
 // reads a bounded number of pages. Never here: verifying the chains (server/features/audit/verify-chain.ts).
 
+import { domainToUnicode } from 'node:url';
 import { AUDIT_LIMITS } from '../../../core/features/audit/limits.ts';
 import {
   type AuditPage,
@@ -16,6 +17,7 @@ import {
 } from '../../../core/features/audit/page.ts';
 import type { AuditChain } from '../../../core/lib/event.ts';
 import { reasonName } from '../../../core/lib/revocation-reason.ts';
+import { MIN_PREFIX_DIGITS, matchSerial } from '../../../core/lib/serial.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import {
   formatCursor,
@@ -25,16 +27,17 @@ import {
   recordsWhere,
 } from '../../api/find.ts';
 import { type CertificateNames, revokedNames } from './revoked-names.ts';
-import { actorOf, eventType, sentenceText } from './sentences.ts';
+import { actorOf, type Event, eventType, sentenceText, valueText } from './sentences.ts';
 
 export interface AuditSearch {
-  /** Substrings that a line must all contain, ignoring case. */
+  /** Substrings that an entry must all contain, ignoring case. */
   readonly words: readonly string[];
   readonly node?: string | undefined;
   readonly chain?: AuditChain | undefined;
   readonly actor?: string | undefined;
   readonly type?: string | undefined;
   readonly sinceMs?: number | undefined;
+  readonly untilMs?: number | undefined;
   /** Where the previous page of results ended. */
   readonly after?: Position | undefined;
   readonly limit: number;
@@ -85,8 +88,8 @@ export async function findAudit(
   search: AuditSearch,
   certificateNames: CertificateNames = async () => [],
 ): Promise<Page<AuditLine>> {
-  const { after: position } = search;
-  const { words, sinceMs = 0, limit } = search;
+  const { words, sinceMs = 0, untilMs, limit } = search;
+  const position = search.after ?? (untilMs === undefined ? undefined : { atMs: untilMs, id: '' });
   const wanted = words.flatMap((text) => fold(text).split(/\s+/));
   const namesOf = revokedNames(certificateNames);
   const trails: Trail[] = [];
@@ -122,11 +125,12 @@ export async function findAudit(
     if (position !== undefined && !isBeyond(position, atMs, id)) continue;
     last = formatCursor({ atMs, id });
     const event: AuditLine['event'] = JSON.parse(text);
+    if (untilMs !== undefined && Date.parse(event.at) >= untilMs) continue;
     if (search.type !== undefined && eventType(event) !== search.type) continue;
     if (search.actor !== undefined && !isActor(event, search.actor)) continue;
     if (wanted.length > 0) {
       const names = await namesOf(event, [trail.page, ...trail.ahead]);
-      if (!hasWords(`${text} ${names}`, event, wanted)) continue;
+      if (!hasWords(text, event, names, wanted)) continue;
     }
     items.push({ node: trail.node, line: trail.page.first + trail.left, event });
   }
@@ -143,21 +147,34 @@ export function isSelected(
   return node === undefined || node === name || [node, clientChainName(node)].includes(parent);
 }
 
-/** Searches the stored line, and what is shown for it: its sentence and the name of its reason code. */
-function hasWords(line: string, event: AuditLine['event'], words: readonly string[]): boolean {
-  const text = fold(`${line} ${sentenceText(event)} ${reasonName(event['reason']) ?? ''}`);
-  return words.every((word) => text.includes(word));
+/** Searches an entry's values and sentence. A word with a quote, as in `"kid":"a"`, searches its JSON. */
+function hasWords(line: string, event: Event, names: string, words: readonly string[]): boolean {
+  const values = Object.values(event).map(valueText);
+  const shown = fold(
+    [...values, names, sentenceText(event), reasonName(event['reason'])].join(' '),
+  );
+  const text = `${shown} ${withULabels(shown)}`;
+  const serials = [event['serial'], event['successor']].map((each) => ({ serial: String(each) }));
+  return words.every(
+    (word) =>
+      text.includes(word) ||
+      text.includes(withULabels(word)) ||
+      (word.includes('"') && fold(line).includes(word)) ||
+      matchSerial(word, serials, MIN_PREFIX_DIGITS).length > 0,
+  );
+}
+
+function withULabels(text: string): string {
+  return text.replace(/\bxn--[a-z0-9-]+/g, (label) => domainToUnicode(label) || label);
 }
 
 function fold(text: string): string {
   return text.normalize('NFC').toLowerCase();
 }
 
-function isActor(event: AuditLine['event'], actor: string): boolean {
-  const names = [actorOf(event), actorOf(event).replace(/^account /, ''), event['from']];
-  return names.some(
-    (name) => typeof name === 'string' && name.toLowerCase() === actor.toLowerCase(),
-  );
+function isActor(event: Event, actor: string): boolean {
+  const names = [actorOf(event), actorOf(event).replace(/^(?:account |oidc:)/, ''), event['from']];
+  return names.some((name) => typeof name === 'string' && fold(name) === fold(actor));
 }
 
 export interface ChainPart {

@@ -35,9 +35,10 @@ export const AUDIT_ROUTES = [
       ...AUDIT_FILTERS,
       ...PAGING,
     },
-    run: async ({ query: { text = [], since, ...rest }, server }) => {
+    run: async ({ query: { text = [], since, until, ...rest }, server }) => {
       const sinceMs = parseTimeParameter('since', since);
-      const search = { ...rest, words: text, sinceMs, ...parsePaging(rest) };
+      const untilMs = parseTimeParameter('until', until);
+      const search = { ...rest, words: text, sinceMs, untilMs, ...parsePaging(rest) };
       return found(findAudit(server.reader, search, server.certificateNames));
     },
   }),
