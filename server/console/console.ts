@@ -93,12 +93,13 @@ async function render(
   fetchApi: ApiFetcher,
   site: Site,
   ssoUrl: string | undefined,
+  invalid?: Refusal,
 ): Promise<WebResponse> {
   const { page, id } = pageAt(site.pages, path)!;
   const params = page.query?.(query) ?? query;
   const targets = page.routes.map((target, at) => {
     const fullPath = target.replace(/\{\w+\}/, () => id);
-    return at === 0 && params.size > 0 ? `${fullPath}?${params.toString()}` : fullPath;
+    return at === 0 && params.size > 0 && !invalid ? `${fullPath}?${params.toString()}` : fullPath;
   });
   // The start page is the first one that the viewer may open.
   const destination = (caller: Caller): string => {
@@ -122,10 +123,16 @@ async function render(
     return result.ok ? printableData(result.value) : undefined;
   });
   const [first] = answers.results;
+  if (first?.ok === false && first.code === 'invalid_request' && page.hasFilters && !invalid)
+    return render(path, query, message, fetchApi, site, ssoUrl, first);
   if (first?.ok === false && data !== null) return refusal(first, message);
-  const viewer: Viewer = { ...site, caller: answers.caller, path, query, nowMs: Date.now() };
+  const { caller, unreachable } = answers;
+  const viewer: Viewer = { ...site, caller, path, query, invalid, nowMs: Date.now() };
   const content = page.render(data, viewer, ...others);
-  const shown = document(200, frame(site.pages, viewer, page.title, content, answers.unreachable));
+  const shown = document(
+    invalid ? 400 : 200,
+    frame(site.pages, viewer, page.title, content, unreachable),
+  );
   return answers.cookie === undefined ? shown : withCookie(shown, answers.cookie);
 }
 
@@ -139,7 +146,9 @@ function refusal(refused: Refusal, message: IncomingMessage, ssoUrl?: string): W
     return document(401, loginPage(path, ssoUrl, isNew ? {} : { reason: error }));
   }
   const title = status === 404 ? 'Not found' : status === 403 ? 'Access denied' : 'Request failed';
-  return document(status, refusalPage(title, error, adviceOf(refused), path));
+  // The same query would be rejected again.
+  const retry = status === 400 ? path.split('?', 1)[0]! : path;
+  return document(status, refusalPage(title, error, adviceOf(refused), retry));
 }
 
 export function goTo(to: string): WebResponse {

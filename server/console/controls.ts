@@ -1,8 +1,10 @@
 // Form fields, dialogs, and the buttons that copy and download.
 // Invariant: a control's behaviour is declared in its attributes, which script/main.ts reads.
 
+import { ownValue } from '../../core/lib/json.ts';
 import { scanPem } from '../../core/lib/pem.ts';
 import { capitalized, pemText } from './format.ts';
+import type { Viewer } from './frame.ts';
 import { type Html, html } from './html.ts';
 
 export type Choice = readonly [value: string, text: string];
@@ -18,35 +20,54 @@ export function renderSelect(
   })}</select>`;
 }
 
-/** A text filter that shows its current value. */
-export function searchField(
-  query: URLSearchParams,
-  name: string,
-  title: string,
-  example: string = '',
-): Html {
-  return html`<label class="text">${title} <input type="search" name="${name}" value="${query.get(name) ?? ''}" placeholder="${example}"></label>`;
-}
-
-export function dateField(query: URLSearchParams, name: string, title: string): Html {
-  return html`<label>${title} <input type="date" name="${name}" value="${query.get(name) ?? ''}"></label>`;
-}
-
-/** The active filters among those that only links can set. */
-export function activeFields(
-  query: URLSearchParams,
-  fields: readonly (readonly [name: string, title: string])[],
-): readonly Html[] {
-  const active = fields.filter(([name]) => query.get(name));
-  return active.map(([name, title]) => searchField(query, name, title));
+interface Filter {
+  readonly title: string;
+  readonly example?: string;
+  /** The first is the default. */
+  readonly choices?: readonly Choice[];
+  readonly type?: 'date' | 'checkbox' | 'hidden';
 }
 
 /**
- * A form with six or more fields shows the first two and any that are set, and folds the rest away
- * behind a button. On a phone, every form shows only its first field.
+ * Every parameter of the query gets a field, so that none applies unseen or is lost by Search. `titles`
+ * names those that only links set. A form with six or more fields shows the first two and any that are
+ * set, and folds the rest away behind a button. On a phone, every form folds after its first field.
  */
-export function filterForm(...fields: readonly Html[]): Html {
-  return html`<form class="filters">${fields}<button>Search</button><button type="button" data-fold aria-expanded="false">Filters</button></form>`;
+export function filterForm(
+  { query, invalid }: Viewer,
+  filters: { readonly [name: string]: Filter },
+  titles: { readonly [name: string]: string } = {},
+): Html {
+  const names = new Set([...Object.keys(filters), ...query.keys()]);
+  names.delete('after');
+  const fields = [...names].flatMap((name) => {
+    const filter = ownValue(filters, name) ?? { title: ownValue(titles, name) ?? name };
+    const values = query.has(name) ? query.getAll(name) : [''];
+    return values.map((value) =>
+      filterField(name, value, filter, invalid?.details['field'] === name),
+    );
+  });
+  const error =
+    invalid && html`<p class="notice sentence" id="invalid">${invalid.error}; ${invalid.fix}.</p>`;
+  return html`<form class="filters">${fields}<button>Search</button><button type="button" data-fold aria-expanded="false">Filters</button></form>${error}`;
+}
+
+function filterField(name: string, value: string, filter: Filter, isInvalid: boolean): Html {
+  const { title, example, choices } = filter;
+  // Any other control would drop a value that it cannot show.
+  const isText = isInvalid || (filter.type === 'date' && !/^(?:\d{4}-\d\d-\d\d)?$/.test(value));
+  const type = isText ? undefined : filter.type;
+  if (type === 'hidden')
+    return value ? html`<input type="hidden" name="${name}" value="${value}">` : html``;
+  const set = value === '' || value === choices?.[0]?.[0] ? '' : ' set';
+  if (type === 'checkbox')
+    return html`<label class="check${set}"><input type="checkbox" name="${name}" value="true"${value === 'true' ? html` checked` : undefined}> ${title}</label>`;
+  if (!isText && choices?.some(([choice]) => choice === value || value === ''))
+    return html`<label class="menu${set}">${title} ${renderSelect(name, choices, value)}</label>`;
+  const mark = isInvalid
+    ? html` aria-invalid="true" aria-describedby="invalid" autofocus`
+    : undefined;
+  return html`<label class="${type ?? 'text'}${set}">${title} <input type="${type ?? 'search'}" name="${name}" value="${value}" placeholder="${example}"${mark}></label>`;
 }
 
 /** A value with a button that copies it. `what` names it for screen readers. */

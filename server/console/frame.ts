@@ -1,6 +1,7 @@
 // What every console page is built from: its viewer, the HTML document and the heading.
 
 import { assert } from '../../core/lib/assert.ts';
+import type { Refusal } from '../../core/runtime/result.ts';
 import { type Caller, type Route, refuseRole } from '../api/route.ts';
 import { type Html, html } from './html.ts';
 import { UI } from './paths.ts';
@@ -15,6 +16,8 @@ export interface Viewer {
   readonly baseUrl: string;
   readonly path: string;
   readonly query: URLSearchParams;
+  /** Why the query was rejected. The page's data is then not a result of it. */
+  readonly invalid?: Refusal | undefined;
   readonly nowMs: number;
 }
 

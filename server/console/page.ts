@@ -21,6 +21,8 @@ export interface ConsolePage {
   readonly routes: readonly [string, ...string[]];
   /** Changes the query on its way to the first route. */
   readonly query?: (query: URLSearchParams) => URLSearchParams;
+  /** It has a `filterForm`, so after an invalid query it is shown with the data for an empty one. */
+  readonly hasFilters?: true;
   /** The route whose `not_enabled` response is no error, and reaches `render` as null. */
   readonly allowsDisabled?: string;
   /** Makes this page the target of the search box. `query` turns the text into the page's query. */

@@ -97,6 +97,7 @@ button:disabled { opacity: .6; cursor: progress; }
 .filters .text { flex: 1 1 9rem; max-width: 22rem; }
 .filters input:not([type=checkbox]), .filters select { display: block; width: 100%; margin-top: .15rem; font-size: .875rem; }
 .filters .check { padding-bottom: .4rem; font-size: inherit; color: inherit; white-space: nowrap; }
+.filters [aria-invalid] { border-color: var(--alarm); outline: 2px solid var(--alarm); }
 [data-fold] { display: none; }
 label:nth-of-type(6) ~ [data-fold] { display: inline-flex; }
 .filters:has(label:nth-of-type(6) ~ [aria-expanded=false]) label:nth-of-type(n+3):not(.set) { display: none; }
@@ -188,7 +189,6 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 .total b { color: var(--ink); font-weight: 600; }
 `;
 
-/** `max-width: 0` keeps the content of a cell from widening its column. */
 const TABLES = `
 .table { overflow-x: auto; }
 table { width: 100%; border-collapse: collapse; }
@@ -197,14 +197,10 @@ th { font-size: .8rem; font-weight: 600; color: var(--soft); }
 td { border-top: 1px solid var(--line); }
 td b { font-weight: 600; }
 tbody tr:hover { background: var(--hover); }
-.table :is(.wide, .cut, .wrap) { max-width: 0; min-width: 9rem; }
-.table .wide { width: 60%; }
-.table .cut { width: 28%; }
-.table .wrap { width: 72%; white-space: normal; overflow-wrap: break-word; }
+.table :is(.wide, .cut, .wrap) { min-width: 9rem; white-space: normal; overflow-wrap: anywhere; }
 .cards .wrap:first-child { width: 50%; }
 .cards .wrap:first-child .detail { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; overflow: hidden; }
 .table .end { text-align: right; font-variant-numeric: tabular-nums; }
-td:is(.wide, .cut) > div { overflow: hidden; text-overflow: ellipsis; margin: -3px; padding: 3px; }
 .detail.recall { width: 12rem; max-width: 100%; font-size: .8rem; white-space: normal; }
 td > div > .acts { flex-wrap: nowrap; margin: 0; }
 .field, .token { display: inline-block; max-width: 100%; }
@@ -269,7 +265,7 @@ const NARROW = `
   .filters .text { flex-basis: 65%; max-width: none; }
   label ~ label ~ [data-fold] { display: inline-flex; }
   .filters:has([aria-expanded=false]) label { flex-basis: 30%; }
-  .filters:has([aria-expanded=false]) label ~ label { display: none; }
+  .filters:has([aria-expanded=false]) label ~ label:not(.set) { display: none; }
   .cards, .cards tbody { display: block; }
   .cards :is(thead, th) { display: block; }
   .cards thead:not(:has([aria-sort])), .cards th:not([aria-sort]) { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
@@ -277,7 +273,7 @@ const NARROW = `
   .cards th[aria-sort] { padding: 0; }
   .cards tr + tr, .cards thead:has([aria-sort]) + tbody { border-top: 1px solid var(--line); }
   .table .cards td[class] {
-    display: flex; width: auto; min-width: 0; max-width: none; padding: .08rem 0; border: 0; text-align: left;
+    display: flex; width: auto; min-width: 0; padding: .08rem 0; border: 0; text-align: left;
     white-space: normal; overflow-wrap: break-word;
   }
   .cards td > div { min-width: 0; }

@@ -1,5 +1,5 @@
 // Tables, detail lists and pagination.
-// Invariant: a row is one line, unless a column says `wrap` or a cell has a detail.
+// Invariant: a name that is too long for its column wraps, and is never cut off.
 
 import type { Page } from '../api/find.ts';
 import type { Choice } from './controls.ts';
@@ -8,8 +8,8 @@ import { type Html, html } from './html.ts';
 import { UI } from './paths.ts';
 
 /**
- * A title, with how its cells use the width. `wide` and `cut` share what the other columns leave,
- * and end in an ellipsis; `wrap` takes it all and wraps between words; `end` is aligned right.
+ * A title, with how its cells use the width. `wide`, `cut` and `wrap` share what the other columns
+ * leave, in proportion to their content, and wrap; `end` is aligned right.
  * The column that the rows are sorted by has an `order`.
  */
 export type Column = string | ColumnSpec;
@@ -58,6 +58,7 @@ export function renderResults<T>(
   columns: readonly Column[],
   rowOf: (item: T) => readonly Cell[],
 ): Html {
+  if (viewer.invalid) return html``;
   // A search that has read its share of rows stops early, and then has a `next`.
   const nothing =
     next === null ? `No ${noun} found.` : 'No match so far. The search continues on the next page.';

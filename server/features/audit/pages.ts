@@ -2,15 +2,7 @@
 
 import type { NodeNames } from '../../../core/gossip/contract.ts';
 import type { Page } from '../../api/find.ts';
-import {
-  activeFields,
-  type Choice,
-  dateField,
-  filterForm,
-  renderCommand,
-  renderSelect,
-  searchField,
-} from '../../console/controls.ts';
+import { type Choice, filterForm, renderCommand } from '../../console/controls.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
 import { type ConsolePage, consolePage } from '../../console/page.ts';
@@ -35,6 +27,7 @@ export const AUDIT_PAGES: readonly ConsolePage[] = [
     title: 'Audit log',
     section: 'Security',
     routes: ['/admin/audit', '/admin/gossip/status'],
+    hasFilters: true,
     query: (query) => {
       const chain = currentTab(query);
       return new URLSearchParams([
@@ -63,6 +56,14 @@ const TYPES: { readonly [type in EventType | '']: string } = {
   ca: 'CAs',
   node: 'Nodes',
 };
+const FILTERS = {
+  chain: { title: 'Actors', type: 'hidden' },
+  text: { title: 'Contains', example: 'Name or serial' },
+  actor: { title: 'Actor', example: 'Operator or IP' },
+  type: { title: 'Type', choices: Object.entries(TYPES) },
+  since: { title: 'Since', type: 'date' },
+  until: { title: 'Before', type: 'date' },
+} as const;
 /** The pages that fields link to. */
 const LINKS: ReadonlyMap<string, string> = new Map([
   ['serial', '/certificates/'],
@@ -90,15 +91,7 @@ function auditPage(found: Page<AuditLine>, viewer: Viewer, cluster?: { names?: N
   const lead = html`Events from every node. To check that none was changed or removed, run: ${renderCommand('akamu audit verify')}`;
   return html`${heading('Audit log', { lead })}
 ${renderTabs(viewer, 'Actors', 'chain', TABS, currentTab(query))}
-${filterForm(
-  html`<input type="hidden" name="chain" value="${query.get('chain') ?? ''}">`,
-  searchField(query, 'text', 'Contains', 'Name, serial number or user agent'),
-  searchField(query, 'actor', 'Actor', 'Operator, account ID or IP address'),
-  ...activeFields(query, [['node', 'Node ID']]),
-  html`<label>Type ${renderSelect('type', Object.entries(TYPES), query.get('type'))}</label>`,
-  dateField(query, 'since', 'Since'),
-  dateField(query, 'until', 'Before'),
-)}
+${filterForm(viewer, FILTERS, { node: 'Node ID' })}
 ${results}`;
 }
 

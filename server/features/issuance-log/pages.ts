@@ -4,7 +4,7 @@
 
 import type { NodeNames } from '../../../core/gossip/contract.ts';
 import { shortSerial } from '../../../core/lib/serial.ts';
-import { filterForm, renderCommand, searchField } from '../../console/controls.ts';
+import { filterForm, renderCommand } from '../../console/controls.ts';
 import { badge, dateTime, day, mono, namesText, number } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
@@ -20,6 +20,7 @@ export const LOG_PAGES: readonly ConsolePage[] = [
     section: 'Security',
     isEnabled: ({ mtc }) => mtc.enabled,
     routes: ['/admin/log', '/admin/gossip/status'],
+    hasFilters: true,
     render: logPage,
   }),
 ];
@@ -91,7 +92,7 @@ function cosignersOf({ cosigners, signed }: LogStatus): Html {
   return renderTable([['Cosigner', 'cut'], 'Entries signed', ['Up to date', 'wrap']], rows);
 }
 
-function search({ certificates, isTruncated, signed }: LogStatus, { query }: Viewer): Html {
+function search({ certificates, isTruncated, signed }: LogStatus, viewer: Viewer): Html {
   const rows = certificates?.map(({ serial, names, notBeforeMs, place }) => [
     html`<a href="${UI}/certificates/${encodeURIComponent(serial)}">${namesText(names)}</a>`,
     place === null ? 'Waiting' : number(place),
@@ -100,7 +101,7 @@ function search({ certificates, isTruncated, signed }: LogStatus, { query }: Vie
     mono(shortSerial(serial)),
   ]);
   const columns = [['Names', 'wide'], 'Index', 'In checkpoint', 'Valid from', 'Serial'] as const;
-  return html`${filterForm(searchField(query, 'find', 'Name or serial number', 'www.example.com'))}
+  return html`${filterForm(viewer, { find: { title: 'Name or serial number', example: 'www.example.com' } })}
 ${rows && (rows.length === 0 ? empty('No certificates found.') : renderTable(columns, rows))}
 ${isTruncated ? html`<p class="note">More certificates match than the ${rows?.length} shown. Search for a longer name or a serial number.</p>` : undefined}`;
 }

@@ -142,8 +142,7 @@ async function showLog(
   const signed = read.ok
     ? { size: read.value.size, hash: toBase64(read.value.hash), atMs: checkpoint?.atMs ?? null }
     : null;
-  const text = find?.trim() ?? '';
-  const matches = text === '' ? NOT_SEARCHED : await placed(log, certificates, text);
+  const matches = find === undefined ? NOT_SEARCHED : await placed(log, certificates, find);
   return { isOn: true, ...standing, signed, cosigners: cosigners(), ...matches };
 }
 

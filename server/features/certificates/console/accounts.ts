@@ -1,14 +1,7 @@
 // The ACME account list and detail pages. Invariant: client-supplied contacts are escaped.
 
 import type { Page } from '../../../api/find.ts';
-import {
-  type Choice,
-  copyable,
-  filterForm,
-  renderDialog,
-  renderSelect,
-  searchField,
-} from '../../../console/controls.ts';
+import { type Choice, copyable, filterForm, renderDialog } from '../../../console/controls.ts';
 import { badge, capitalized, dateTime, day, mono, number } from '../../../console/format.ts';
 import { heading, may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
@@ -31,9 +24,15 @@ const STATES: readonly Choice[] = [
   ['', 'Any'],
   ...ACCOUNT_STATES.map((state) => [state, capitalized(state)] as const),
 ];
+const FILTERS = {
+  contact: { title: 'Contact or token subject', example: 'ops@example.com' },
+  address: { title: 'Client address', example: '10.0.0.7' },
+  userAgent: { title: 'User agent', example: 'certbot' },
+  eabKey: { title: 'EAB key' },
+  state: { title: 'Status', choices: STATES },
+};
 
 export function accountsPage(found: Page<AccountItem>, viewer: Viewer): Html {
-  const { query } = viewer;
   const results = renderResults(found, viewer, 'accounts', COLUMNS, (item) => [
     html`<a href="${UI}/accounts/${encodeURIComponent(item.id)}">${holderOf(item)}</a>`,
     badge(item.state),
@@ -44,12 +43,7 @@ export function accountsPage(found: Page<AccountItem>, viewer: Viewer): Html {
   const lead =
     'Each ACME client creates an account before it orders certificates. Devices, workloads and people get one when they enroll.';
   return html`${heading('Accounts', { lead })}
-${filterForm(
-  searchField(query, 'contact', 'Contact or token subject', 'ops@example.com'),
-  searchField(query, 'address', 'Client address', '10.0.0.7'),
-  searchField(query, 'userAgent', 'User agent', 'certbot'),
-  html`<label>Status ${renderSelect('state', STATES, query.get('state'))}</label>`,
-)}
+${filterForm(viewer, FILTERS, { key: 'Key thumbprint' })}
 ${results}`;
 }
 

@@ -2,14 +2,7 @@
 // Invariant: the rows, the total and the export come from the same search.
 
 import { shortSerial } from '../../../../core/lib/serial.ts';
-import {
-  activeFields,
-  type Choice,
-  dateField,
-  filterForm,
-  renderSelect,
-  searchField,
-} from '../../../console/controls.ts';
+import { type Choice, filterForm } from '../../../console/controls.ts';
 import {
   badge,
   capitalized,
@@ -29,6 +22,7 @@ import type { CertificateList } from '../api/certificate-list.ts';
 import { manualDialogs } from '../manual/dialogs.ts';
 import { MAX_EXPORTED } from '../queries/certificate-export.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
+import { matchesFirst } from '../queries/exact-name.ts';
 import { shownNames } from '../queries/names.ts';
 import { CERTIFICATE_STATE_FILTERS, MISSED_DAYS, RECALL_PROGRESS } from '../queries/states.ts';
 import { revocationText } from '../recall-text.ts';
@@ -48,6 +42,8 @@ const SOURCES: readonly Choice[] = [
   ['server', 'Akamu itself'],
   ['all', 'Anyone'],
 ];
+/** Added by the page, and no filters. */
+const OWN_PARAMETERS = ['total', 'suggest'];
 
 /** The API query. It excludes Akamu's own certificates unless the search could be for one. */
 export function certificateQuery(query: URLSearchParams): URLSearchParams {
@@ -67,7 +63,7 @@ export function certificatesPage(found: CertificateList, viewer: Viewer, caList?
   const query = certificateQuery(viewer.query);
   const results = renderResults(found, viewer, 'certificates', columns(viewer), (item) => {
     const { serial, issuedMs, notAfterMs, recall } = item;
-    const names = shownNames(item);
+    const names = matchesFirst(shownNames(item), query.get('exactName') ?? query.get('name'));
     const isPartial = item.matchedName === null && !query.get('name')?.includes('*');
     const matchNote = isPartial ? html` <span class="note">partial match</span>` : undefined;
     const recallNote =
@@ -81,9 +77,9 @@ export function certificatesPage(found: CertificateList, viewer: Viewer, caList?
       renderRequester(item, viewer),
     ];
   });
-  const actions = html`${exportLink(query)} ${manualDialogs(cas, viewer)}`;
+  const actions = html`${viewer.invalid ? undefined : exportLink(query)} ${manualDialogs(cas, viewer)}`;
   return html`${heading('Certificates', { actions })}
-${filters(query)}
+${filters(viewer, query)}
 ${totalOf(found)}${suggestions(found, viewer)}${macAddressHint(found, query)}
 ${results}`;
 }
@@ -136,7 +132,7 @@ function macAddressHint({ items }: CertificateList, query: URLSearchParams): Htm
 }
 
 function exportLink(query: URLSearchParams): Html {
-  const paging = ['after', 'limit', 'total', 'suggest'];
+  const paging = ['after', 'limit', ...OWN_PARAMETERS];
   const kept = [...query].filter(([name, value]) => value !== '' && !paging.includes(name));
   const search = new URLSearchParams([...kept, ['format', 'csv']]);
   return html`<a class="button" href="/admin/certs?${search.toString()}">Export CSV</a>`;
@@ -146,33 +142,33 @@ function anyOf(states: readonly string[]): readonly Choice[] {
   return [['', 'Any'], ...states.map((state) => [state, capitalized(state)] as const)];
 }
 
-function filters(query: URLSearchParams): Html {
-  const isChecked = query.get('notRenewed') === 'true';
-  const progress = html`<label>Progress ${renderSelect('progress', PROGRESS, query.get('progress'))}</label>`;
+function filters(viewer: Viewer, sent: URLSearchParams): Html {
+  const query = new URLSearchParams([...sent].filter(([name]) => !OWN_PARAMETERS.includes(name)));
   return filterForm(
-    searchField(query, 'name', 'Name', '*.example.com'),
-    html`<label>Status ${renderSelect('state', STATES, query.get('state'))}</label>`,
-    searchField(query, 'exactName', 'Exact name'),
-    searchField(query, 'address', 'Client address', '10.0.0.7'),
-    ...activeFields(query, [
-      ['serial', 'Serial'],
-      ['account', 'Account ID'],
-      ['key', 'Public key hash'],
-      ['userAgent', 'User agent'],
-      ['ca', 'CA'],
-      ['issuedAfter', 'Issued from'],
-      ['issuedBefore', 'Issued before'],
-      ['group', 'Group'],
-      ['recall', 'Recall'],
-    ]),
-    ...(query.get('recall') ? [progress] : []),
-    html`<label>Renewal ${renderSelect('renewal', RENEWALS, query.get('renewal'))}</label>`,
-    html`<label>Requested by ${renderSelect('source', SOURCES, query.get('source'))}</label>`,
-    dateField(query, 'endsAfter', 'Expires from'),
-    dateField(query, 'endsBefore', 'Expires before'),
-    ...(query.get('soonest') === 'true'
-      ? [html`<input type="hidden" name="soonest" value="true">`]
-      : []),
-    html`<label class="check"><input type="checkbox" name="notRenewed" value="true"${isChecked ? html` checked` : undefined}> Not renewed</label>`,
+    { ...viewer, query },
+    {
+      name: { title: 'Name', example: '*.example.com' },
+      state: { title: 'Status', choices: STATES },
+      exactName: { title: 'Exact name' },
+      address: { title: 'Client address', example: '10.0.0.7' },
+      ...(query.has('recall') && { progress: { title: 'Progress', choices: PROGRESS } }),
+      renewal: { title: 'Renewal', choices: RENEWALS },
+      source: { title: 'Requested by', choices: SOURCES },
+      endsAfter: { title: 'Expires from', type: 'date' },
+      endsBefore: { title: 'Expires before', type: 'date' },
+      soonest: { title: 'Soonest first', type: 'hidden' },
+      notRenewed: { title: 'Not renewed', type: 'checkbox' },
+    },
+    {
+      serial: 'Serial',
+      account: 'Account ID',
+      key: 'Public key hash',
+      userAgent: 'User agent',
+      ca: 'CA',
+      issuedAfter: 'Issued from',
+      issuedBefore: 'Issued before',
+      group: 'Group',
+      recall: 'Recall',
+    },
   );
 }

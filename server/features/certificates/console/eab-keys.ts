@@ -2,8 +2,8 @@
 // Invariant: no page contains an HMAC key; only the response to its creation does.
 
 import type { Page } from '../../../api/find.ts';
-import { filterForm, renderDialog, searchField } from '../../../console/controls.ts';
-import { badge, day, type Tone } from '../../../console/format.ts';
+import { filterForm, renderDialog } from '../../../console/controls.ts';
+import { badge, day, pluralize, type Tone } from '../../../console/format.ts';
 import { heading, may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
@@ -38,14 +38,17 @@ const STATES: ReadonlyMap<string, readonly [tone: Tone, meaning: string]> = new 
 export function keysPage(found: Page<BindingItem>, viewer: Viewer): Html {
   const canRevoke = may(viewer, 'POST /admin/eab/{kid}/revoke');
   const results = renderResults(found, viewer, 'EAB keys', COLUMNS, (item) => {
-    const { kid, state, account, grants, profile, createdMs, createdBy } = item;
+    const { kid, state, account, accounts, grants, profile, createdMs, createdBy } = item;
     const [tone, meaning] = STATES.get(state) ?? ['plain', ''];
+    const use =
+      account === null
+        ? html`<span class="note">${meaning}</span>`
+        : html`<span class="note">Created account</span> <a class="mono token" href="${UI}/accounts/${encodeURIComponent(account)}">${account}</a>`;
+    const all = html`<div><a href="${UI}/accounts?eabKey=${encodeURIComponent(kid)}">${pluralize(accounts, 'account')}</a></div>`;
     return [
       html`<span class="mono" title="${kid}">${kid}</span>`,
       badge(state, tone),
-      account === null
-        ? html`<span class="note">${meaning}</span>`
-        : html`<span class="note">Created account</span> <a class="mono token" href="${UI}/accounts/${encodeURIComponent(account)}">${account}</a>`,
+      html`${use}${accounts > (account === null ? 0 : 1) ? all : undefined}`,
       grants.length === 0 ? '' : grantList(grants, state === 'revoked'),
       profile ?? '',
       createdMs === null ? '' : day(createdMs),
@@ -57,7 +60,7 @@ export function keysPage(found: Page<BindingItem>, viewer: Viewer): Html {
     lead: 'When the CA requires external account binding (EAB), a client needs one of these keys to create an account.',
     actions: may(viewer, 'POST /admin/eab') ? creation() : undefined,
   })}
-${filterForm(searchField(viewer.query, 'kid', 'Key ID'))}
+${filterForm(viewer, { kid: { title: 'Key ID' } })}
 ${results}`;
 }
 

@@ -2,7 +2,7 @@
 // Invariant: the reason for a failure comes first. It can quote the validated host, and stays text.
 
 import type { Page } from '../../../api/find.ts';
-import { activeFields, copyable, filterForm, searchField } from '../../../console/controls.ts';
+import { copyable, filterForm } from '../../../console/controls.ts';
 import { badge, capitalized, dateTime, namesText } from '../../../console/format.ts';
 import { heading, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
@@ -15,6 +15,7 @@ import {
   renderTable,
   renderTabs,
 } from '../../../console/tables.ts';
+import { matchesFirst } from '../queries/exact-name.ts';
 import type { AuthorizationItem, OrderDetails, OrderItem } from '../queries/orders.ts';
 import type { OrderFailure } from '../queries/problems.ts';
 import { ORDER_STATES } from '../queries/states.ts';
@@ -29,6 +30,13 @@ const FAILED: readonly Column[] = [
   ['Requested by', 'cut'],
   'Created',
 ];
+const FILTERS = {
+  state: { title: 'Status', type: 'hidden' },
+  name: { title: 'Name', example: 'www.example.com' },
+  exactName: { title: 'Exact name' },
+  address: { title: 'Client address', example: '10.0.0.7' },
+  userAgent: { title: 'User agent', example: 'certbot' },
+} as const;
 
 /** The list has two lines for a detail, and this URL would fill them before the cause begins. */
 const CHALLENGE_URL = /^http:\/\/[^\s/]+\/\.well-known\/acme-challenge\/[\w-]+:? /;
@@ -44,7 +52,8 @@ export function ordersPage(found: Page<OrderItem>, viewer: Viewer): Html {
     isFailed ? FAILED : ALL,
     (order): Cell[] => {
       const href = `${UI}/orders/${encodeURIComponent(order.id)}`;
-      const names = html`<a href="${href}" title="${order.names.join(', ')}">${namesText(order.names)}</a>`;
+      const sorted = matchesFirst(order.names, query.get('exactName') ?? query.get('name'));
+      const names = html`<a href="${href}" title="${sorted.join(', ')}">${namesText(sorted)}</a>`;
       const reason = reasonOf(order, nowMs);
       const rest = [renderRequester(order, viewer), dateTime(order.createdMs)];
       if (isFailed)
@@ -60,14 +69,7 @@ export function ordersPage(found: Page<OrderItem>, viewer: Viewer): Html {
   );
   return html`${heading('Orders', { lead: 'Recent certificate requests. An order is deleted one day after it expires.' })}
 ${tabs(viewer, state)}
-${filterForm(
-  html`<input type="hidden" name="state" value="${state}">`,
-  searchField(query, 'name', 'Name', 'www.example.com'),
-  searchField(query, 'exactName', 'Exact name'),
-  searchField(query, 'address', 'Client address', '10.0.0.7'),
-  searchField(query, 'userAgent', 'User agent', 'certbot'),
-  ...activeFields(query, [['account', 'Account ID']]),
-)}
+${filterForm(viewer, FILTERS, { account: 'Account ID' })}
 ${results}`;
 }
 

@@ -14,6 +14,7 @@ export const CERTIFICATE_PAGES: readonly ConsolePage[] = [
     title: 'Certificates',
     section: 'Issuance',
     routes: ['/admin/certs', '/admin/ca'],
+    hasFilters: true,
     query: certificateQuery,
     search: {
       label: 'Search certificates',
@@ -33,6 +34,7 @@ export const CERTIFICATE_PAGES: readonly ConsolePage[] = [
     title: 'Orders',
     section: 'Issuance',
     routes: ['/admin/orders'],
+    hasFilters: true,
     render: ordersPage,
   }),
   consolePage({
@@ -46,6 +48,7 @@ export const CERTIFICATE_PAGES: readonly ConsolePage[] = [
     title: 'Accounts',
     section: 'Issuance',
     routes: ['/admin/accounts'],
+    hasFilters: true,
     render: accountsPage,
   }),
   consolePage({
@@ -59,6 +62,7 @@ export const CERTIFICATE_PAGES: readonly ConsolePage[] = [
     title: 'EAB keys',
     section: 'Issuance',
     routes: ['/admin/eab'],
+    hasFilters: true,
     render: keysPage,
   }),
 ];

@@ -6,6 +6,7 @@ import { serialPrefix } from '../../../../core/lib/serial.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import type { IssuedCertificates } from '../../issuance-log/routes.ts';
 import { findCertificates } from './certificates.ts';
+import { matchesFirst } from './exact-name.ts';
 
 export function certificateSource(reader: Reader): IssuedCertificates {
   return {
@@ -15,7 +16,11 @@ export function certificateSource(reader: Reader): IssuedCertificates {
       const serial = serialPrefix(text);
       const search = { ...(serial ? { serial } : { name: text }), limit };
       const { items, next } = await findCertificates(reader, search, Date.now());
-      return { items: items.filter(({ account }) => account !== IMPORTED), next };
+      const own = items.filter(({ account }) => account !== IMPORTED);
+      return {
+        items: own.map((each) => ({ ...each, names: matchesFirst(each.names, text) })),
+        next,
+      };
     },
   };
 }
