@@ -260,7 +260,6 @@ suiteInChromium('pages for operators', (test, start) => {
       const shownFilters = `[...document.querySelectorAll('.filters [name]')]
         .filter((field) => field.checkVisibility()).map(({ name }) => name)`;
       assert.equal(await browser.run(shownFilters), ['name', 'state', 'renewal']);
-      assert.match(await text(), 'Filters (1)');
       await pressOn('[data-fold]');
       assert.match(await text(), 'Expires from');
 
@@ -291,6 +290,13 @@ suiteInChromium('pages for operators', (test, start) => {
         .some((box) => box.scrollWidth > box.clientWidth)`;
       assert.is(await browser.run(isCut), false);
 
+      // A long name wraps.
+      const long = `${'host.'.repeat(40)}example.com`;
+      await a.admin('/admin/certs/create', { names: [long] });
+      await browser.goTo(at('/certificates?name=host.host'));
+      assert.match(await text(), long);
+      assert.is(await browser.run(isCut), false);
+
       // On a phone.
       await browser.resize(360);
       for (const { path } of PAGES.filter((page) => !page.path.includes('*'))) {
@@ -303,7 +309,7 @@ suiteInChromium('pages for operators', (test, start) => {
         await browser.until(isSeen);
       }
       await browser.goTo(at('/certificates?state=revoked'));
-      assert.match(await text(), 'Filters (1)');
+      assert.equal(await browser.run(shownFilters), ['name', 'state']);
       assert.not.match(await text(), 'Expires from');
       await pressOn('[data-fold]');
       assert.match(await text(), 'Expires from');

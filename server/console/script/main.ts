@@ -77,8 +77,6 @@ document.addEventListener('input', ({ target }) => {
 });
 
 for (const region of document.querySelectorAll<HTMLElement>('[data-live]')) keepAlive(region);
-for (const button of document.querySelectorAll<HTMLButtonElement>('[data-fold]'))
-  markSetFilters(button);
 readFragment();
 addEventListener('hashchange', readFragment);
 // On a phone, the navigation row is wider than the window.
@@ -277,18 +275,6 @@ function copyBySelection(shown: Element | null, text: string): string {
   const isCopied = document.execCommand('copy');
   document.removeEventListener('copy', fill);
   return isCopied ? 'Copied' : isShown ? 'Selected' : 'Copy failed';
-}
-
-/** A filter that is folded away still applies, so the button says how many are set. */
-function markSetFilters(button: HTMLButtonElement): void {
-  const query = new URLSearchParams(location.search);
-  const fields = button.form!.querySelectorAll<HTMLInputElement>('label ~ label [name]');
-  // The first option of a menu is its default, which the form also submits.
-  const set = [...fields].filter(
-    (field) => query.get(field.name) && !field.querySelector(':checked:first-child'),
-  );
-  for (const field of set) field.closest('label')?.classList.add('set');
-  if (set.length > 0) button.append(` (${set.length})`);
 }
 
 function leave({ dataset }: HTMLElement): void {
