@@ -1,11 +1,13 @@
 // Searches by exact name, on each database.
 
+import { domainToASCII } from 'node:url';
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { wholeNamesOf } from '../../../../core/features/acme/records/records.ts';
 import { certificateTerms } from '../../../../core/features/acme/records/search-terms.ts';
 import { type HolderSample, holderDer } from '../../../../core/testing/holder-der.ts';
+import { LONG_LIST } from '../../../api/find.ts';
 import { findAudit } from '../../audit/queries.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import { certificateNames } from '../../revocation/revoked-names.ts';
@@ -85,6 +87,18 @@ onEachDatabase('exact names', {
     }
     const search = { exactName: `${LONG}one`, limit: 1 };
     assert.is((await countCertificates(database.reader, search, NOW)).count, 1);
+  },
+
+  'a part of a Unicode domain selects its certificates only, however many': async (database) => {
+    const hosts = Array.from({ length: LONG_LIST + 1 }, (_, index) => `büro-${index}.test`);
+    const names = ['bäro.test', 'buro.test', ...hosts].map((name) => domainToASCII(name));
+    await database.write(
+      imported(0, { commonNames: ['Büro Nord'] }),
+      ...names.map((name, index) => ordered(index + 1, name)),
+    );
+    assert.equal(await find(database, { name: 'bä' }), [1]);
+    const { count } = await countCertificates(database.reader, { name: 'BÜRO', limit: 1 }, NOW);
+    assert.is(count, hosts.length + 1);
   },
 
   'a common name is selected by its own spellings only': async (database) => {
