@@ -189,7 +189,7 @@ function answers(t: string): readonly unknown[] {
     list(account),
     account,
     { ...account, state: 'valid' },
-    list({ ...common, kid: t, grants: [t], profile: t }),
+    list({ ...common, kid: t, accounts: 2, grants: [t], profile: t }),
     list({ node: t, line: 1, event: { at: t, event: t, by: t, [t]: t } }),
     list({ ...common, atMs: 1, total: 2, waiting: 1, replaced: 1, revoked: 0 }),
     { operators: [{ ...common, name: t, role: t, status: 'active', createdBy: t }] },

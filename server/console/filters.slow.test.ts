@@ -172,7 +172,8 @@ test('the console, the API and the command find the same for each typed input', 
             `${message} no other`,
           );
         };
-        check('page', (await open(path, { [field]: text })).rows);
+        const tab = path === '/audit' && { chain: 'all' };
+        check('page', (await open(path, { [field]: text, ...tab })).rows);
         if (!(field in routeOf(path).query)) continue;
         const query = new URLSearchParams({ [field]: text });
         check('API', JSON.stringify(await call(`${routeOf(path).path}?${query}`)));
