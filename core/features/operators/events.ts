@@ -34,7 +34,7 @@ export const operatorEvent = defineEvents({
   ),
   'operator-disabled': event<Operator & By>('info', 'operator: operator disabled'),
   'operator-deleted': event<Operator & By>('info', 'operator: operator deleted'),
-  'logged-out': clientEvent<Operator>('info', 'operator: logged out'),
+  'logged-out': clientEvent<Operator & By>('info', 'operator: logged out'),
   // The server reports the rest. They change nothing in the database.
   'logged-in': event<Operator & Sender & Suppressed>('info', 'operator: logged in'),
   // Anyone can fail to log in, and any operator can log out as often as they like.

@@ -71,9 +71,15 @@ export function identify(
     if (mayBeNew && !isGone(operator) && !isHereOnly) tx.trySync('a refusal');
     return invalidCredentials(tx);
   }
-  if (isGone(operator)) return invalidCredentials(tx);
+  // The reason is for the audit log, and must not reach the caller.
+  const because = (refused: Refusal, reason: string): Refusal =>
+    proof.kind === 'token' ? { ...refused, details: { reason } } : refused;
+  const name = operatorName(operator);
+  if (isGone(operator)) return because(invalidCredentials(tx), `operator ${name} is disabled`);
   if (isLockedBy(lockOf(tx, operator.id), operator)) {
-    return ssoIssuer(operator) === undefined ? LOCKED : invalidCredentials(tx);
+    return ssoIssuer(operator) === undefined
+      ? because(LOCKED, `operator ${name} is locked`)
+      : invalidCredentials(tx);
   }
   if (isSso && !stillGivesRole(mapping, shownOperator(operator))) {
     // The session may come from a later login on another node.
@@ -81,7 +87,8 @@ export function identify(
     return ROLE_WITHDRAWN;
   }
   const { expiresMs = Infinity } = expiringToken(operator) ?? {};
-  if (proof.kind !== 'certificate' && tx.now.wallMs >= expiresMs) return EXPIRED;
+  if (proof.kind !== 'certificate' && tx.now.wallMs >= expiresMs)
+    return because(EXPIRED, `the token of ${name} has expired`);
   return refusalIfHeld(tx, operator, proof) ?? admit(tx, operator);
 }
 

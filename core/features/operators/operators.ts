@@ -211,7 +211,7 @@ function change(tx: Transaction, operator: Draft, command: Change, by: string) {
     // Even if this clock is behind, end the requesting session and those since the last logout.
     const lastMs = OPERATOR.read(operator, 'ended') ?? 0;
     tx.put(OPERATOR, id, { ended: Math.max(tx.now.wallMs, command.sinceMs, lastMs + 1) });
-    audit(tx, { kind: 'logged-out', operator: about.operator, id });
+    audit(tx, { kind: 'logged-out', ...about });
     return done(about);
   }
   return edit(tx, operator, command, by);

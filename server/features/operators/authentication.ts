@@ -159,9 +159,10 @@ export class Authentication implements Authenticator {
   }
 
   /** Ends all sessions of an operator, on every node. */
-  async end(message: IncomingMessage, { id }: Caller): Promise<Answer | undefined> {
+  async end(message: IncomingMessage, { id, name }: Caller): Promise<Answer | undefined> {
     const sinceMs = this.#cookie.read(message)?.sinceMs ?? 0;
-    const ended = id && (await this.#command({ kind: 'end-sessions', operator: id, sinceMs }));
+    const ended =
+      id && (await this.#command({ kind: 'end-sessions', operator: id, sinceMs }, name));
     if (ended && !ended.ok) return ended;
     return withCookie(done({ ended: true }), this.#cookie.none);
   }
@@ -226,9 +227,11 @@ export class Authentication implements Authenticator {
       if (known !== undefined) this.#lockouts.succeeded(operator, performance.now());
       return known;
     }
+    const { reason = 'the token was wrong', ...details } = known.refused.details;
+    const answer = { refused: { ...known.refused, details } };
     if (known.refused.code === 'token_expired') {
-      this.reportFailure(message, 'the token has expired', operator);
-      return known;
+      this.reportFailure(message, `${reason}`, operator);
+      return answer;
     }
     if (untilMs !== undefined && httpStatus(known.refused) === 401) {
       const error = 'invalid token, and too many failed attempts for this operator';
@@ -239,10 +242,9 @@ export class Authentication implements Authenticator {
     if (httpStatus(known.refused) === 401) {
       const settings = { maxFailures: maxFailedAuth, durationMs: lockoutDurationSecs * 1000 };
       const isOut = this.#lockouts.failed(operator, settings, performance.now());
-      const reason = isOut ? 'the token was wrong; locked out' : 'the token was wrong';
-      this.reportFailure(message, reason, operator);
+      this.reportFailure(message, `${reason}${isOut ? '; locked out' : ''}`, operator);
     }
-    return known;
+    return answer;
   }
 
   async #ofCertificate({ socket }: IncomingMessage) {

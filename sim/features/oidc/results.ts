@@ -59,7 +59,7 @@ export const OIDC_MODELS: CommandModels = {
       const denial = refused('permission_denied', phrase, { hasNoRole: true });
       if (known === undefined) return denial;
       const ended = Math.max(nowMs, Number(known.fields['ended'] ?? 0) + 1);
-      const events = [{ event: 'logged-out', operator: nameOf(known), id }];
+      const events = [{ event: 'logged-out', operator: nameOf(known), id, by: BY }];
       return { ...denial, writes: { [key]: { ended, ...denied } }, events };
     }
     const stored = after('operator', id);

@@ -80,7 +80,7 @@ export const OPERATOR_MODELS: CommandModels = {
     return {
       result: about(operator),
       writes: { [`operator/${operator.id}`]: { ended } },
-      events: [{ event: 'logged-out', ...about(operator), by: undefined }],
+      events: [{ event: 'logged-out', ...about(operator) }],
     };
   }),
 };
@@ -206,13 +206,23 @@ function identify(
   const [operator] = found;
   // A token may be new on another node, unless its operator is inactive.
   const unknown = { ...INVALID, needsSync: proof.kind === 'token' };
-  if (!isActive(operator)) return operator === undefined ? unknown : INVALID;
+  if (!isActive(operator)) {
+    if (operator === undefined) return unknown;
+    if (proof.kind !== 'token' || !isProven(proof, operator, answered)) return INVALID;
+    const reason = `operator ${nameOf(operator)} is disabled`;
+    return refused('invalid_credentials', 'invalid or revoked', { reason });
+  }
   if (hasLock(answered, operator.id)) return undefined;
   if (!isProven(proof, operator, answered)) return unknown;
   if (issuerOf(operator) !== undefined && !isStillMapped(operator, mapping))
     return { ...refused('session_expired'), needsSync: true };
   const expiresMs = Number(registerMember(operator, 'credential', 'expiresMs') ?? Infinity);
-  if (proof.kind !== 'certificate' && nowMs >= expiresMs) return refused('token_expired');
+  if (proof.kind !== 'certificate' && nowMs >= expiresMs)
+    return refused(
+      'token_expired',
+      '.',
+      proof.kind === 'token' ? { reason: `the token of ${nameOf(operator)} has expired` } : {},
+    );
   return { result: session(operator, nowMs) };
 }
 
