@@ -26,6 +26,14 @@ test('every entry is a sentence with an actor, and its values stay text', () => 
       '&lt;i&gt; created EAB key &lt;b&gt;',
     ],
     ['acme: account created', { account: 'a1' }, 'account a1 registered'],
+    ['operator: logged out', { operator: 'jane' }, 'jane logged out'],
+    ['operator: logged out', { operator: 'oidc:a', by: 'oidc:a' }, 'oidc:a logged out'],
+    ['operator: logged out', { operator: 'oidc:a' }, 'oidc:a logged out or lost their role'],
+    [
+      'operator: logged out',
+      { operator: 'oidc:a', by: 'OIDC login' },
+      'OIDC login ended the sessions of oidc:a',
+    ],
     ['node: listening', {}, 'Akamu started'],
     ['ca: unheard of', { by: 'jane' }, 'jane caused the event “ca: unheard of”'],
   ] as const) {

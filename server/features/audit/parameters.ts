@@ -30,7 +30,7 @@ export const AUDIT_FILTERS = {
     choices: EVENT_TYPES,
   },
   chain: {
-    ...optionalText('operators', 'Only the chains of operators (and nodes), or of clients.', {
+    ...optionalText('operators', 'Only events of operators (and nodes), or of clients.', {
       value: 'CHAIN',
     }),
     choices: ['operators', 'clients'] as const,

@@ -88,13 +88,14 @@ export async function findAudit(
   search: AuditSearch,
   certificateNames: CertificateNames = async () => [],
 ): Promise<Page<AuditLine>> {
-  const { words, sinceMs = 0, untilMs, limit } = search;
+  const { words, chain, sinceMs = 0, untilMs, limit } = search;
   const position = search.after ?? (untilMs === undefined ? undefined : { atMs: untilMs, id: '' });
   const wanted = words.flatMap((text) => fold(text).split(/\s+/));
   const namesOf = revokedNames(certificateNames);
   const trails: Trail[] = [];
   for (const head of await loadHeads(reader)) {
-    if (!isSelected(head.node, search)) continue;
+    const categories = [search.type, search.type ?? 'login'].map((t) => categoryOf(head.node, t));
+    if (!isSelected(head.node, search) || (chain && !categories.includes(chain))) continue;
     const oldest = await oldestPage(reader, head);
     const page = position ? await pageOfMoment(reader, head, oldest, position.atMs) : head.page;
     trails.push({
@@ -127,6 +128,7 @@ export async function findAudit(
     const event: AuditLine['event'] = JSON.parse(text);
     if (untilMs !== undefined && Date.parse(event.at) >= untilMs) continue;
     if (search.type !== undefined && eventType(event) !== search.type) continue;
+    if (chain && categoryOf(trail.node, eventType(event)) !== chain) continue;
     if (search.actor !== undefined && !isActor(event, search.actor)) continue;
     if (wanted.length > 0) {
       const names = await namesOf(event, [trail.page, ...trail.ahead]);
@@ -137,14 +139,15 @@ export async function findAudit(
 }
 
 /** Whether a search covers a chain. A fork counts as the chain that it branched from. */
-export function isSelected(
-  name: string,
-  { node, chain }: Pick<AuditSearch, 'node' | 'chain'>,
-): boolean {
+export function isSelected(name: string, { node }: Pick<AuditSearch, 'node'>): boolean {
   const parent = parentChain(name);
-  const kind = parent.endsWith(clientChainName('')) ? 'clients' : 'operators';
-  if (chain !== undefined && chain !== kind) return false;
   return node === undefined || node === name || [node, clientChainName(node)].includes(parent);
+}
+
+/** Logouts and failed logins count as operators' events. Only flood protection stores them apart. */
+function categoryOf(name: string, type: string | undefined): AuditChain {
+  const isClients = type !== 'login' && parentChain(name).endsWith(clientChainName(''));
+  return isClients ? 'clients' : 'operators';
 }
 
 /** Searches an entry's values and sentence. A word with a quote, as in `"kid":"a"`, searches its JSON. */

@@ -81,7 +81,12 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: Sent
   },
   login: {
     'operator: logged in': 'logged in',
-    'operator: logged out': 'logged out',
+    'operator: logged out': ({ by, operator }) => {
+      if (by !== undefined)
+        return by === operator ? 'logged out' : 'ended the sessions of {operator}';
+      // Before 0.11, a login that was denied its role ended the sessions with the same entry.
+      return String(operator).startsWith('oidc:') ? 'logged out or lost their role' : 'logged out';
+    },
     'operator: login failed': 'failed to log in: {reason}',
   },
   ca: {
