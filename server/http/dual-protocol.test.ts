@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { get, request, type Server } from 'node:http';
 import { request as requestTls } from 'node:https';
 import { connect, type Socket } from 'node:net';
+import { text as textOf } from 'node:stream/consumers';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls';
 import { test } from 'uvu';
@@ -61,6 +62,32 @@ test('one port speaks HTTP and HTTPS, with multi-packet bodies', async () => {
   ];
   assert.equal(await Promise.all(both), ['false 3000000', 'true 3000000', 'false 0']);
   await drain(server, 1_000);
+});
+
+test('a request that cannot be parsed gets its error, even if the client is still sending', async () => {
+  const { server, port } = await start();
+  const secure = createServer(() => {}, undefined, IDENTITY);
+  const securePort = Number((await listen(secure, '127.0.0.1:0', 'port')).split(':')[1]);
+  const tls = { host: '127.0.0.1', ca: IDENTITY.cert, servername: 'localhost' };
+  for (const open of [
+    () => connect(port, '127.0.0.1'),
+    () => connectTls({ ...tls, port }),
+    () => connectTls({ ...tls, port: securePort }),
+  ]) {
+    for (const [header, status] of [
+      [`Cookie: ${'x'.repeat(17_000)}`, 431],
+      [`Cookie: ${'x'.repeat(300_000)}`, 431],
+      ['no colon', 400],
+    ] as const) {
+      const socket = open();
+      socket.write(`GET / HTTP/1.1\r\nHost: a\r\n${header}\r\n\r\n`);
+      assert.match(
+        await textOf(socket),
+        new RegExp(`^HTTP/1.1 ${status} [\\w ]+\r\nConnection: close\r\n\r\n$`),
+      );
+    }
+  }
+  await Promise.all([drain(server, 1_000), drain(secure, 1_000)]);
 });
 
 test('closing the server also closes silent and half-handshaken connections', async () => {

@@ -7,9 +7,11 @@ import {
   type RequestListener,
   type Server,
   type ServerResponse,
+  STATUS_CODES,
 } from 'node:http';
 import { createServer as createTlsServer, type ServerOptions } from 'node:https';
-import { errorMessage } from '../../core/lib/errors.ts';
+import type { Duplex } from 'node:stream';
+import { errorCode, errorMessage } from '../../core/lib/errors.ts';
 import type { BodyError, WebResponse } from '../../core/lib/web.ts';
 import type { Log } from '../../io/log.ts';
 import { PeerLog } from '../../io/peer/peer-log.ts';
@@ -78,7 +80,24 @@ export function createServer(
   server.maxConnections = HTTP_LIMITS.connections;
   // headersTimeout starts at the first byte, so a client that sends none would stay forever.
   server.setTimeout(HTTP_LIMITS.silenceMs);
-  return server;
+  return server.on('clientError', rejectUnparsed);
+}
+
+const CLIENT_ERRORS: { readonly [code: string]: number } = {
+  HPE_HEADER_OVERFLOW: 431,
+  HPE_CHUNK_EXTENSIONS_OVERFLOW: 413,
+  ERR_HTTP_REQUEST_TIMEOUT: 408,
+};
+
+/** Node.js would close at once, and a client that is still sending would lose the response. */
+function rejectUnparsed(error: Error, socket: Duplex): void {
+  const code = errorCode(error) ?? '';
+  const isParseError = code.startsWith('HPE_');
+  const status = CLIENT_ERRORS[code] ?? (isParseError ? 400 : undefined);
+  if (status && socket.writable)
+    socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\n\r\n`);
+  if (isParseError) setTimeout(() => socket.destroy(), HTTP_LIMITS.restSilenceMs).unref();
+  else socket.destroy();
 }
 
 /** An exception in one request must not crash the process and take all others with it. */
