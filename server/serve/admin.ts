@@ -19,6 +19,7 @@ import type { ServerSide } from '../api/route.ts';
 import type { Config } from '../config/config.ts';
 import { sharesAdminPort } from '../config/peer-address.ts';
 import type { Console } from '../console/console.ts';
+import { nearMiss } from '../features/acme/welcome/near-miss.ts';
 import { otherIssuers, presentedChain, revokedChainError } from '../features/ca/distrust.ts';
 import { Endpoints, type PeerView } from '../features/cluster/endpoints.ts';
 import { acceptMux, MuxMessage } from '../features/cluster/mux-server.ts';
@@ -170,7 +171,8 @@ export function adminServer(
       return;
     }
     const isAdminPath = path === '/admin' || path.startsWith('/admin/');
-    send(message, reply, isAdminPath ? UNKNOWN_ROUTE : renderPage(message.method, pages.get(path)));
+    const response = isAdminPath ? UNKNOWN_ROUTE : renderPage(message.method, pages.get(path));
+    send(message, reply, (response.status === 404 && nearMiss(message)) || response);
   });
   const isShared = sharesAdminPort(config);
   return withMux(admin, log, (message, reply) => {

@@ -7,6 +7,7 @@ import { isDisconnected } from '../../../api/caller.ts';
 import { HTTP_LIMITS, type Observer, readBody, STOPPED, send } from '../../../http/server.ts';
 import type { RequestHandler } from '../../../node/engine.ts';
 import { negotiateChainFormat } from '../../issuance-log/chain-format.ts';
+import { nearMiss } from '../welcome/near-miss.ts';
 import type { RequestOrigin } from './client.ts';
 
 export interface EdgeOptions {
@@ -30,7 +31,8 @@ export function edge(
         isOpen = false;
         const request = { message, target: web.target, body };
         observe(request, answer, (performance.now() - startedMs) / 1000);
-        send(message, reply, negotiateChainFormat(message.headers.accept, answer));
+        const page = answer.status === 404 && answer.route === 'none' && nearMiss(message);
+        send(message, reply, page || negotiateChainFormat(message.headers.accept, answer));
       });
       if (isOpen) reply.once('close', abandon);
     });
