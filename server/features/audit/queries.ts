@@ -138,6 +138,15 @@ export async function findAudit(
   }
 }
 
+/** The actor of the revocation that was stored at `atMs`, if the log still has its entry. */
+export async function findRevoker(reader: Reader, serial: string, atMs: number) {
+  const words = ['revoked"', `"serial":"${serial}"`, new Date(atMs).toISOString()];
+  // An entry sorts earlier than its time if an older one was stored after it.
+  const range = { sinceMs: atMs - 60_000, untilMs: atMs + 1 };
+  const { items } = await findAudit(reader, { words, type: 'certificate', ...range, limit: 1 });
+  return items[0] && actorOf(items[0].event);
+}
+
 /** Whether a search covers a chain. A fork counts as the chain that it branched from. */
 export function isSelected(name: string, { node }: Pick<AuditSearch, 'node'>): boolean {
   const parent = parentChain(name);

@@ -34,7 +34,7 @@ import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
 import { renderHolderNotes, renderSameHolder, renderSharedName } from './same-holder.ts';
 import { renderSameKey, sameKeyNotice } from './same-key.ts';
 
-const REASONS: readonly Choice[] = (
+export const REASONS: readonly Choice[] = (
   [
     ['unspecified', 'Unspecified'],
     ['keyCompromise', 'Key compromise: the private key may have leaked'],
@@ -52,15 +52,14 @@ export function certificatePage(
   sameHolder?: SameHolder,
 ): Html {
   const others = sameHolder && withoutSameKey(sameHolder, sameHolder.sameKey);
-  const { serial, state, pem, chainPem, revokedMs, reason, coverageGap, recall } = certificate;
-  const canRevoke =
-    (state === 'valid' || state === 'untrusted') && may(viewer, 'POST /admin/revoke');
+  const { serial, state, pem, chainPem, reason, coverageGap, recall } = certificate;
+  const canRevoke = reason !== 'keyCompromise' && may(viewer, 'POST /admin/revoke');
   const actions = html`${certificateButtons(pem, serial)}
 ${chainPem && pemLink('Download chain', `${serial}-chain.pem`, chainPem)}
 ${renewalDialogs(certificate, caList?.items ?? [], viewer)}
 ${canRevoke ? revocation(certificate, others) : undefined}`;
   return html`${heading(namesText(shownNames(certificate), 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
-${revokedMs === null ? undefined : revokedNotice(revokedMs, reason ?? 'unspecified', others)}
+${revokedNotice(certificate, viewer, others)}
 ${recall && recallNotice(recall)}
 ${others?.sameKey && sameKeyNotice(others.sameKey)}
 ${state === 'untrusted' ? html`<p class="notice"><b>Untrusted:</b> part of the chain that it was issued with is revoked, withdrawn or expired.</p>` : undefined}
@@ -75,8 +74,11 @@ ${renderDetails(issuanceOf(certificate, viewer))}
 <pre tabindex="0">${pemText(pem)}</pre>`;
 }
 
-function revokedNotice(atMs: number, reason: string, others: SameHolder | undefined): Html {
-  return html`<p class="notice"><b>Revoked</b> on ${dateTime(atMs)}. Reason: ${reason}.${renderHolderNotes(others)}</p>`;
+function revokedNotice(certificate: CertificateDetails, viewer: Viewer, others?: SameHolder) {
+  const { serial, revokedMs, revokedBy, reason } = certificate;
+  if (revokedMs === null) return undefined;
+  const link = html` <a href="${UI}/audit?text=${encodeURIComponent(`"serial":"${serial}"`)}">See its audit entries</a>.`;
+  return html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}${revokedBy && ` by ${revokedBy}`}. Reason: ${reason ?? 'unspecified'}.${may(viewer, 'GET /admin/audit') ? link : undefined}${renderHolderNotes(others)}</p>`;
 }
 
 function coverageNotice(gap: string): Html {
@@ -136,17 +138,25 @@ function issuanceOf(certificate: CertificateDetails, viewer: Viewer): Detail[] {
 }
 
 function revocation(certificate: CertificateDetails, others: SameHolder | undefined): Html {
-  const { serial, renewed, isCa } = certificate;
+  const { serial, state, renewed, isCa } = certificate;
   const issued = isCa ? ', and every certificate that this CA has issued' : '';
   const warning = renewed ? '' : ' It has not been renewed, so it may still be in use.';
+  const effects: { readonly [key in typeof state]?: string } = {
+    revoked: 'Its key will be blocked for new certificates and accounts.',
+    expired: 'It has expired, so clients already reject it. It will not count as a missed renewal.',
+  };
+  const effect =
+    effects[state] ?? `Clients that check the CRL or OCSP will reject it${issued}.${warning}`;
+  // Key compromise is the only reason that can replace another.
+  const reasons = state === 'revoked' ? REASONS.slice(1, 2) : REASONS;
   return renderDialog({
     id: 'revoke',
     kind: 'destructive',
-    button: 'Revoke',
-    title: `Revoke the certificate for ${namesText(shownNames(certificate))}?`,
-    text: html`Clients that check the CRL or OCSP will reject it${issued}.${warning} You cannot undo this.${renderHolderNotes(others)}`,
+    button: state === 'revoked' ? 'Report key compromise' : 'Revoke',
+    title: `${state === 'revoked' ? 'Report the compromised key of' : 'Revoke'} the certificate for ${namesText(shownNames(certificate))}?`,
+    text: html`${effect} You cannot undo this.${renderHolderNotes(others)}`,
     call: 'POST /admin/revoke',
     fields: html`<input type="hidden" name="serial" value="${serial}">
-<label>Reason ${renderSelect('reason:integer', REASONS, '0')}</label>`,
+<label>Reason ${renderSelect('reason:integer', reasons, '0')}</label>`,
   });
 }

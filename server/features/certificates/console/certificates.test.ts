@@ -62,4 +62,18 @@ test('the chain can be downloaded if the node has it', () => {
   assert.is(chainIn({ ...CERTIFICATE, chainPem: 'leaf\uFFFDca\uFFFD' }), btoa('leaf\nca\n'));
 });
 
+test('every certificate can be revoked, until its key is reported as compromised', () => {
+  const viewer: Viewer = { ...viewerOf(), caller: { name: 'me', role: 'ca_ra' } };
+  const reasonsFor = (changes: Partial<CertificateDetails>) => {
+    const { markup } = certificatePage({ ...CERTIFICATE, ...changes }, viewer);
+    const dialog = /<dialog id="revoke".*?<\/dialog>/s.exec(markup)?.[0] ?? '';
+    return [...dialog.matchAll(/<option value="(\d)"/g)].map(([, code]) => code).join('');
+  };
+  const revoked = { state: 'revoked', revokedMs: NOON } as const;
+  assert.is(reasonsFor({}), '014539');
+  assert.is(reasonsFor({ state: 'expired' }), '014539');
+  assert.is(reasonsFor({ ...revoked, reason: 'superseded' }), '1');
+  assert.is(reasonsFor({ ...revoked, reason: 'keyCompromise' }), '');
+});
+
 test.run();

@@ -103,6 +103,7 @@ export const CERTIFICATE_DETAILS = s.object('CertificateDetails', 'A certificate
   chainPem: s.optional(
     s.text('The certificate followed by the intermediates. Absent if this node has no such chain.'),
   ),
+  revokedBy: s.optional(s.text('Who revoked it, if the caller can read that in the audit log.')),
   x509: s.nullable(
     s.object('X509', 'The contents of a certificate.', X509_MEMBERS),
     'Null if the certificate cannot be parsed.',
