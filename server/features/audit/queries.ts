@@ -26,6 +26,7 @@ import {
   type Position,
   recordsWhere,
 } from '../../api/find.ts';
+import { optionalDetail } from '../../api/search.ts';
 import { type CertificateNames, revokedNames } from './revoked-names.ts';
 import { actorOf, type Event, eventType, sentenceText, valueText } from './sentences.ts';
 
@@ -138,13 +139,14 @@ export async function findAudit(
   }
 }
 
-/** The actor of the revocation that was stored at `atMs`, if the log still has its entry. */
-export async function findRevoker(reader: Reader, serial: string, atMs: number) {
-  const words = ['revoked"', `"serial":"${serial}"`, new Date(atMs).toISOString()];
+/** Who revoked a certificate, if the log still has the entry and the search is quick. */
+export async function findRevoker(reader: Reader, serial: string, atMs: number | null) {
+  if (atMs === null) return undefined;
+  const words = ['certificate revoked"', `"serial":"${serial}"`, new Date(atMs).toISOString()];
   // An entry sorts earlier than its time if an older one was stored after it.
-  const range = { sinceMs: atMs - 60_000, untilMs: atMs + 1 };
-  const { items } = await findAudit(reader, { words, type: 'certificate', ...range, limit: 1 });
-  return items[0] && actorOf(items[0].event);
+  const search = { words, sinceMs: atMs - 60_000, untilMs: atMs + 1, limit: 1 };
+  const [entry] = (await optionalDetail(findAudit(reader, search)))?.items ?? [];
+  return entry && actorOf(entry.event);
 }
 
 /** Whether a search covers a chain. A fork counts as the chain that it branched from. */

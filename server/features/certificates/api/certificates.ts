@@ -6,14 +6,7 @@ import { serialDigits } from '../../../../core/lib/serial.ts';
 import type { Refusal } from '../../../../core/runtime/result.ts';
 import { loadRecords } from '../../../api/find.ts';
 import { OutOfScope, route } from '../../../api/route.ts';
-import {
-  found,
-  notFound,
-  optionalDetail,
-  PAGING,
-  parsePaging,
-  parseTimeParameter,
-} from '../../../api/search.ts';
+import { found, notFound, PAGING, parsePaging, parseTimeParameter } from '../../../api/search.ts';
 import { badField } from '../../../api/shape.ts';
 import { findRevoker } from '../../audit/queries.ts';
 import { findAuthority, issuerStandings } from '../../ca/issuers.ts';
@@ -103,11 +96,10 @@ export const CERTIFICATE_ROUTES = [
           if (item === undefined) return undefined;
           const intermediates = findAuthority(server.authorities, item.ca)?.chainPem;
           const [marked] = await withCoverageGaps([item], server.coverageGaps);
-          const chain = intermediates && { chainPem: item.pem + intermediates };
+          const { serial, revokedMs, pem } = item;
           // An operator who is limited to some CAs may not read the audit log.
-          if (item.revokedMs === null || cas !== undefined) return { ...marked!, ...chain };
-          const search = findRevoker(server.reader, item.serial, item.revokedMs);
-          return { ...marked!, ...chain, revokedBy: await optionalDetail(search) };
+          const revokedBy = cas ? undefined : await findRevoker(server.reader, serial, revokedMs);
+          return { ...marked!, revokedBy, ...(intermediates && { chainPem: pem + intermediates }) };
         }),
         UNKNOWN,
       );

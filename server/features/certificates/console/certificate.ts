@@ -141,22 +141,20 @@ function revocation(certificate: CertificateDetails, others: SameHolder | undefi
   const { serial, state, renewed, isCa } = certificate;
   const issued = isCa ? ', and every certificate that this CA has issued' : '';
   const warning = renewed ? '' : ' It has not been renewed, so it may still be in use.';
-  const effects: { readonly [key in typeof state]?: string } = {
-    revoked: 'Its key will be blocked for new certificates and accounts.',
-    expired: 'It has expired, so clients already reject it. It will not count as a missed renewal.',
-  };
   const effect =
-    effects[state] ?? `Clients that check the CRL or OCSP will reject it${issued}.${warning}`;
+    state === 'expired'
+      ? 'It has expired, so clients already reject it. It will not count as a missed renewal.'
+      : `Clients that check the CRL or OCSP will reject it${issued}.${warning}`;
   // Key compromise is the only reason that can replace another.
-  const reasons = state === 'revoked' ? REASONS.slice(1, 2) : REASONS;
+  const isRevoked = state === 'revoked';
   return renderDialog({
     id: 'revoke',
     kind: 'destructive',
-    button: state === 'revoked' ? 'Report key compromise' : 'Revoke',
-    title: `${state === 'revoked' ? 'Report the compromised key of' : 'Revoke'} the certificate for ${namesText(shownNames(certificate))}?`,
-    text: html`${effect} You cannot undo this.${renderHolderNotes(others)}`,
+    button: isRevoked ? 'Report key compromise' : 'Revoke',
+    title: `${isRevoked ? 'Report the compromised key of' : 'Revoke'} the certificate for ${namesText(shownNames(certificate))}?`,
+    text: html`${isRevoked ? 'Its key will be blocked for new certificates and accounts.' : effect} You cannot undo this.${renderHolderNotes(others)}`,
     call: 'POST /admin/revoke',
     fields: html`<input type="hidden" name="serial" value="${serial}">
-<label>Reason ${renderSelect('reason:integer', reasons, '0')}</label>`,
+<label>Reason ${renderSelect('reason:integer', isRevoked ? REASONS.slice(1, 2) : REASONS, '0')}</label>`,
   });
 }
