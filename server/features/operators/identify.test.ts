@@ -70,12 +70,7 @@ test('a token is judged by the core, and only a bad one is audited', async () =>
   for (const [token, identify, outcome, failures] of [
     [TOKEN, KNOWN, 'jane', []],
     [TOKEN, WRONG, 'invalid_credentials', ['the token was wrong']],
-    [
-      TOKEN,
-      { ...refused('token_expired'), details: { reason: 'late' } },
-      'token_expired',
-      ['late'],
-    ],
+    [TOKEN, refusal('token_expired', '', '', { reason: 'late' }), 'token_expired', ['late']],
     [TOKEN, DOWN, 'unavailable', []],
     [TOKEN, undefined, 'stopped', []],
     [TOKEN.slice(1), KNOWN, 'invalid_credentials', ['the token was malformed']],
