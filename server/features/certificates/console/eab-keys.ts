@@ -52,7 +52,7 @@ export function keysPage(found: Page<BindingItem>, viewer: Viewer): Html {
       grants.length === 0 ? '' : grantList(grants, state === 'revoked'),
       profile ?? '',
       createdMs === null ? '' : day(createdMs),
-      html`<a href="${UI}/audit?chain=operators&amp;text=${encodeURIComponent(`"kid":${JSON.stringify(kid)}`)}">${createdBy ?? 'See audit log'}</a>`,
+      html`<a href="${UI}/audit?chain=operators&amp;type=eab&amp;text=${encodeURIComponent(`"kid":${JSON.stringify(kid)}`)}">${createdBy ?? 'See audit log'}</a>`,
       canRevoke && state !== 'revoked' ? revocation(kid) : '',
     ];
   });
