@@ -44,7 +44,6 @@ export async function showAudit(values: OptionValues, context: Context): Promise
     ...readRouteOptions(AUDIT_FILTERS, values),
     limit: Math.min(limit, PAGE),
     text: textOption(values, 'text')?.split(' '),
-    since: textOption(values, 'since'),
     node: node && (await resolveNodeId(config, node)),
   };
   const names = await fetchNodeNames(config);

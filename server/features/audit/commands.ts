@@ -1,22 +1,9 @@
 // The commands that read, export and verify the audit log.
 
-import { type Command, lazy, type Option } from '../../cli/command.ts';
+import { type Command, lazy } from '../../cli/command.ts';
 import { JSON_OPTION, SERVER_OPTIONS } from '../../cli/options.ts';
 import { routeOptions } from '../../cli/route-options.ts';
 import { AUDIT_FILTERS } from './parameters.ts';
-
-const RANGE: readonly Option[] = [
-  {
-    name: 'since',
-    value: 'DATE',
-    doc: 'Only entries since this date or time (UTC), such as 2027-01-31.',
-  },
-  {
-    name: 'node',
-    value: 'ID',
-    doc: 'Only entries written by this node (name, ID or ID prefix).',
-  },
-];
 
 export const AUDIT_COMMANDS: readonly Command[] = [
   {
@@ -34,7 +21,6 @@ export const AUDIT_COMMANDS: readonly Command[] = [
         value: 'WORDS',
         doc: 'Only entries containing all of these words, such as a name, a serial number or "revoked".',
       },
-      ...RANGE,
       ...routeOptions(AUDIT_FILTERS),
       { name: 'limit', value: 'COUNT', doc: 'Maximum number of entries. Default: 50.' },
       { name: 'json', doc: 'Print each entry as a line of JSON.' },
@@ -53,7 +39,7 @@ export const AUDIT_COMMANDS: readonly Command[] = [
       writes: 'always',
       doc: 'File to create. It is compressed if its name ends in .gz.',
     },
-    options: [...SERVER_OPTIONS, ...RANGE],
+    options: [...SERVER_OPTIONS, ...routeOptions(AUDIT_FILTERS, ['since', 'node'])],
     run: lazy(async () => (await import('./export.ts')).exportAudit),
   },
   {

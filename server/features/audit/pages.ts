@@ -30,10 +30,9 @@ export const AUDIT_PAGES: readonly ConsolePage[] = [
     hasFilters: true,
     query: (query) => {
       const chain = currentTab(query);
-      return new URLSearchParams([
-        ...[...query].filter(([name]) => name !== 'chain'),
-        ['chain', chain === 'all' ? '' : chain],
-      ]);
+      const params = new URLSearchParams(query);
+      params.set('chain', chain === 'all' ? '' : chain);
+      return params;
     },
     render: auditPage,
   }),

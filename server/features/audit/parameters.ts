@@ -16,10 +16,15 @@ const EVENT_TYPES = [
 
 export type EventType = (typeof EVENT_TYPES)[number];
 
+const DATE = { value: 'DATE' };
+
 export const AUDIT_FILTERS = {
-  until: optionalText('2027-02-01', 'Only entries before this UTC date or time.', {
-    value: 'DATE',
+  node: optionalText('ID', 'Filter by the ID of the node that wrote the entry.', {
+    value: 'ID',
+    doc: 'Only entries written by this node (name, ID or ID prefix).',
   }),
+  since: optionalText('2027-01-31', 'Only entries since this UTC date or time.', DATE),
+  until: optionalText('2027-02-01', 'Only entries before this UTC date or time.', DATE),
   actor: optionalText('jane', 'Only actions of this operator, account ID or IP address.', {
     value: 'ACTOR',
   }),

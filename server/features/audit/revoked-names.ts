@@ -14,12 +14,6 @@ export type CertificateNames = (
   revocations: readonly NamelessRevocation[],
 ) => Promise<readonly string[]>;
 
-declare module '../../api/route.ts' {
-  interface ServerSide {
-    readonly certificateNames: CertificateNames;
-  }
-}
-
 /** Returns the lookup for one search. It reads the certificates of all `upcoming` pages at once. */
 export function revokedNames(load: CertificateNames) {
   const known = new Map<string, string>();

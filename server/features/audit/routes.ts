@@ -4,7 +4,7 @@
 import { done } from '../../../core/runtime/result.ts';
 import { route } from '../../api/route.ts';
 import { found, PAGING, parsePaging, parseTimeParameter } from '../../api/search.ts';
-import { optionalText } from '../../api/shape.ts';
+import { certificateNames } from '../revocation/revoked-names.ts';
 import { AUDIT_FILTERS } from './parameters.ts';
 import { auditChain, findAudit, findHeadless, loadHeads } from './queries.ts';
 import { AUDIT_CHAIN, AUDIT_CHAINS, AUDIT_ENTRY_PAGE } from './schemas.ts';
@@ -30,8 +30,6 @@ export const AUDIT_ROUTES = [
         example: ['jane', 'revoked'],
         doc: 'Search terms, such as a name, serial number or event. An entry must contain all of them.',
       },
-      node: optionalText('ID', 'Filter by the ID of the node that wrote the entry.'),
-      since: optionalText('2027-01-31', 'Only entries at or after this UTC date or time.'),
       ...AUDIT_FILTERS,
       ...PAGING,
     },
@@ -39,7 +37,8 @@ export const AUDIT_ROUTES = [
       const sinceMs = parseTimeParameter('since', since);
       const untilMs = parseTimeParameter('until', until);
       const search = { ...rest, words: text, sinceMs, untilMs, ...parsePaging(rest) };
-      return found(findAudit(server.reader, search, server.certificateNames));
+      const namesOf = certificateNames.bind(undefined, server.reader, server.authorities);
+      return found(findAudit(server.reader, search, namesOf));
     },
   }),
   route({

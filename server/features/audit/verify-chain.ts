@@ -4,12 +4,12 @@
 
 import { AUDIT_LIMITS } from '../../../core/features/audit/limits.ts';
 import { isFork, lineHash, parentChain } from '../../../core/features/audit/page.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import type { Progress } from '../../../io/progress.ts';
 import type { ChainPart } from './queries.ts';
-import { SHA256, type Verdict } from './verify-copy.ts';
+import type { Verdict } from './verify-copy.ts';
 
-/** Servers of earlier releases do not send `oldest`. */
-type Parts = AsyncIterable<Pick<ChainPart, 'pages'> & { readonly oldest?: number }>;
+type Parts = AsyncIterable<Pick<ChainPart, 'pages' | 'oldest'>>;
 
 export async function verifyChains(
   names: readonly string[],
@@ -31,14 +31,14 @@ export async function verifyChains(
 /** A fork adds the hashes of its lines, and of the line that it branched from, to `forkHashes`. */
 async function verifyChain(node: string, parts: Parts, forkHashes: Set<string>): Promise<Verdict> {
   const faults: string[] = [];
-  let start: { page: number; first: number; oldest: number | undefined } | undefined;
+  let start: { page: number; first: number; oldest: number } | undefined;
   let next = 0;
   let last = 0;
   let hash = '';
   for await (const { pages, oldest } of parts) {
     for (const { page, first, before, end, lines } of pages) {
       const isLinked = first === last + 1 && before === hash;
-      const isExplained = page === next ? forkHashes.has(before) : page <= (oldest ?? 0);
+      const isExplained = page === next ? forkHashes.has(before) : page <= oldest;
       if (start !== undefined && !isLinked && !isExplained) {
         faults.push(
           first > last + 1
@@ -49,7 +49,7 @@ async function verifyChain(node: string, parts: Parts, forkHashes: Set<string>):
       start ??= { page, first, oldest };
       [next, last, hash] = [page + 1, first + lines.length - 1, end];
       const hashes = [before];
-      for (const text of lines) hashes.push(lineHash(SHA256, hashes.at(-1)!, text));
+      for (const text of lines) hashes.push(lineHash({ sha256 }, hashes.at(-1)!, text));
       if (hashes.at(-1) !== end) faults.push(`one of lines ${first} to ${last} was changed`);
       if (isFork(node)) for (const each of hashes) forkHashes.add(each);
     }

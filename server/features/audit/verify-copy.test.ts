@@ -7,16 +7,17 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { forkName, lineHash } from '../../../core/features/audit/page.ts';
 import { auditLine } from '../../../core/features/audit/trail.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { positionLines } from './feed.ts';
 import { MAX_LINE_LENGTH, readLog } from './read-log.ts';
 import { verifyCopy } from './testing/copy.ts';
-import { SHA256, verifyFile } from './verify-copy.ts';
+import { verifyFile } from './verify-copy.ts';
 
 let hash = '';
 const ENTRIES = ['jane', 'Zoë "Z"\u2028', 'jill'].map((by, index) => {
   const event = JSON.stringify({ event: 'logged in', by });
-  hash = lineHash(SHA256, hash, event);
+  hash = lineHash({ sha256 }, hash, event);
   return `{"node":"n1","line":${index + 1},"hash":"${hash}","event":${event}}`;
 });
 const INTACT = [{ node: 'n1', first: 1, last: 3, hash, faults: [] }];

@@ -3,11 +3,11 @@
 // checked in the order of their numbers, since syslog repeats and reorders messages. Memory is
 // bounded: of an entry that follows its predecessor, only the hash is kept.
 
-import { hash as digest } from 'node:crypto';
 import { getHeapStatistics } from 'node:v8';
 import { isFork, lineHash, parentChain } from '../../../core/features/audit/page.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import type { Progress } from '../../../io/progress.ts';
 import { HashList } from './hash-list.ts';
 import { readLog } from './read-log.ts';
@@ -49,10 +49,6 @@ const MAX_VERSIONS = 16;
 const MAX_LISTED_LINES = 1_000;
 /** A generous estimate of what a deferred entry takes, besides its text. */
 const ENTRY_BYTES = 512;
-
-export const SHA256 = {
-  sha256: (text: Uint8Array | string): Uint8Array => digest('sha256', text, 'buffer'),
-};
 
 /** How every entry begins. Other programs log JSON that starts with "node" too. */
 const START = /\{"node":"[\w-]+","line":/;
@@ -205,7 +201,7 @@ function lineKey(chain: string, line: number): string {
 }
 
 function follows(predecessors: readonly string[], event: string, hash: string): boolean {
-  return predecessors.some((before) => lineHash(SHA256, before, event) === hash);
+  return predecessors.some((before) => lineHash({ sha256 }, before, event) === hash);
 }
 
 /** By line number, and then in the order of the file. */
