@@ -82,23 +82,14 @@ async function shareAdminPort(config: Config, server: Server): Promise<string | 
 
 /** Rejects if an address cannot be bound. Runs early, before anything has been created. */
 export async function requireFree(config: Config): Promise<void> {
-  const trial: Listeners = {
-    acme: createServer(),
-    admin: createServer(),
-    ca: createServer(),
-    est: createServer(),
-    gossip: createServer(),
-  };
+  const trial = Object.fromEntries(NAMES.map((name) => [name, createServer()])) as Listeners;
   try {
     await openListeners(config, trial);
   } finally {
-    const close = (server: Server): Promise<unknown> => {
-      return new Promise((done) => {
-        server.close(done);
-        // A client that has already connected would get no response, and would block startup.
-        server.closeAllConnections();
-      });
-    };
-    await Promise.all(Object.values(trial).map(close));
+    const servers = Object.values(trial);
+    const closed = servers.map((server) => new Promise((done) => server.close(done)));
+    // A client that has already connected would get no response, and would block startup.
+    for (const server of servers) server.closeAllConnections();
+    await Promise.all(closed);
   }
 }

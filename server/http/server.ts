@@ -196,33 +196,20 @@ function isNotModified({ method, headers }: IncomingMessage, response: WebRespon
   return tag !== undefined && tags.includes(tag);
 }
 
-const FAILED: WebResponse = {
-  status: 500,
-  headers: [['Content-Type', 'application/problem+json']],
-  body: JSON.stringify({
-    type: 'urn:ietf:params:acme:error:serverInternal',
-    detail: 'internal error; see the server log for details',
-    status: 500,
-  }),
-  route: 'none',
-  problem: 'serverInternal',
-};
-
+const FAILED = serverProblem(500, 'internal error; see the server log for details');
 /** The answer of a node that is stopping or has stopped. */
-export const STOPPED: WebResponse = {
-  status: 503,
-  headers: [
-    ['Content-Type', 'application/problem+json'],
-    ['Retry-After', '1'],
-  ],
-  body: JSON.stringify({
-    type: 'urn:ietf:params:acme:error:serverInternal',
-    detail: 'this node is temporarily unavailable; try again',
-    status: 503,
-  }),
-  route: 'none',
-  problem: 'serverInternal',
-};
+export const STOPPED = serverProblem(503, 'this node is temporarily unavailable; try again');
+
+function serverProblem(status: number, detail: string): WebResponse {
+  const retry = status === 503 ? [['Retry-After', '1'] as const] : [];
+  return {
+    status,
+    headers: [['Content-Type', 'application/problem+json'], ...retry],
+    body: JSON.stringify({ type: 'urn:ietf:params:acme:error:serverInternal', detail, status }),
+    route: 'none',
+    problem: 'serverInternal',
+  };
+}
 
 /** Reads a body and calls back once, even if it is rejected, but not if the client leaves. */
 export function readBody(

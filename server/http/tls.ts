@@ -180,16 +180,6 @@ export class ListenerTls {
   }
 }
 
-/** Why clients would reject the certificate in these files. Throws if TLS cannot load it. */
-export function certificateFileWarnings(
-  certFile: string,
-  keyFile: string,
-  urls: OwnUrls,
-  nowMs: number,
-): readonly FileWarning[] {
-  return certificateWarnings(fromFiles(certFile, keyFile)(nowMs)!.cert, urls, nowMs);
-}
-
 /** Why clients would reject this PEM certificate, or soon will. */
 export function certificateWarnings(
   cert: string,

@@ -109,8 +109,7 @@ export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): Adm
     );
   };
   const serve: AdminHandler['serve'] = (path, message, reply) => {
-    const isOurs = NAMES.some((name) => GOSSIP_PATHS[name].path === path);
-    const isRoute = isOurs || operator.methods(path).length > 0;
+    const isRoute = isPeerPath(path) || operator.methods(path).length > 0;
     const isPage = !isRoute && message.method === 'GET';
     const page = isPage ? servePage(path, message) : undefined;
     if (!isRoute && page === undefined) return false;

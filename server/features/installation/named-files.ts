@@ -11,7 +11,7 @@ import { SYSTEM_ROOTS } from '../../../io/store/database-url.ts';
 import type { FileCheck } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { Path } from '../../config/locate.ts';
-import { certificateFileWarnings, fromFiles } from '../../http/tls.ts';
+import { certificateWarnings, fromFiles } from '../../http/tls.ts';
 import { rootFiles } from '../acme/attestation.ts';
 import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
 import { clientAuthErrors } from '../certificates/checks/client-auth.ts';
@@ -67,7 +67,8 @@ function listenerCheck({ config }: LoadedConfig, nowMs: number): FileCheck[] {
     [['tls', 'cert_file'], certFile],
     [['tls', 'key_file'], keyFile],
   ];
-  return [{ settings, run: () => certificateFileWarnings(certFile, keyFile, config, nowMs) }];
+  const load = () => fromFiles(certFile, keyFile)(nowMs)!;
+  return [{ settings, run: () => certificateWarnings(load().cert, config, nowMs) }];
 }
 
 function outboundCheck({ config: { outbound } }: LoadedConfig, nowMs: number): FileCheck[] {
