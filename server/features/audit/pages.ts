@@ -57,8 +57,8 @@ const TYPES: { readonly [type in EventType | '']: string } = {
 };
 const FILTERS = {
   chain: { title: 'Actors', type: 'hidden' },
-  text: { title: 'Contains', example: 'Name or serial' },
-  actor: { title: 'Actor', example: 'Operator or IP' },
+  text: { title: 'Contains', example: 'Name, serial or agent' },
+  actor: { title: 'Actor', example: 'Operator, account or IP' },
   type: { title: 'Type', choices: Object.entries(TYPES) },
   since: { title: 'Since', type: 'date' },
   until: { title: 'Before', type: 'date' },
