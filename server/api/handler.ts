@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import { notReady } from '../../core/admin/errors.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { type Explanation, explanationText } from '../../core/lib/explanation.ts';
-import { type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
+import { type Refusal, refusal } from '../../core/runtime/result.ts';
 import { Intake } from '../../io/peer/intake.ts';
 import { describeCaller, describeSender } from '../http/client-address.ts';
 import { EXPLANATION_HEADER, encodeExplanation } from '../http/explanation.ts';
@@ -22,6 +22,7 @@ import {
   type Authenticator,
   type Caller,
   type Identified,
+  type LocalApi,
   OutOfScope,
   type Route,
   type RouteRequest,
@@ -46,12 +47,11 @@ export const HTTPS_REQUIRED: Refusal = refusal(
 
 const NOTHING = new Uint8Array();
 
-export type Answers =
-  | { readonly refused: Refusal }
-  | (Authenticated & {
-      readonly results: readonly Result[];
-      readonly unreachable: readonly string[];
-    });
+/** The admin API for the viewer of a console page, with what qualifies its answers so far. */
+export interface PageApi extends Authenticated, LocalApi {
+  readonly unreachable: ReadonlyMap<string, string>;
+  readonly warnings: ReadonlyMap<string, Explanation>;
+}
 
 /** A request with its route and its authenticated caller. */
 interface Call extends Found {
@@ -59,6 +59,8 @@ interface Call extends Found {
   readonly message: IncomingMessage;
   /** Collects the names of the nodes whose records the answer may be missing, by URL. */
   readonly unreachable: Map<string, string>;
+  /** An earlier request for the same page has synced. */
+  readonly hasSynced?: boolean;
 }
 
 /** Thrown when a handler uses the node while it is stopped. */
@@ -138,14 +140,8 @@ export class OperatorRoutes {
     return refusal('too_large', 'the request body is too large', `send at most ${maxBytes} bytes`);
   }
 
-  /**
-   * Runs the GET requests that make up a web console page, or returns why the caller is rejected.
-   * Each target is a path with its query.
-   */
-  async answers(
-    message: IncomingMessage,
-    targetsFor: (caller: Caller) => readonly string[],
-  ): Promise<Answers> {
+  /** Identifies the viewer of a web console page, or returns why the viewer is rejected. */
+  async pageApi(message: IncomingMessage): Promise<PageApi | { readonly refused: Refusal }> {
     const refused = checkTransport(message);
     if (refused !== undefined) return { refused };
     const identified = await this.#authenticator.identify(message, NOTHING);
@@ -153,17 +149,22 @@ export class OperatorRoutes {
     if ('refused' in identified) return identified;
     const { caller } = identified;
     const unreachable = new Map<string, string>();
-    const answer = async (target: string): Promise<Result> => {
+    const warnings = new Map<string, Explanation>();
+    let hasSynced = false;
+    const request: LocalApi['request'] = async (method, target) => {
       const [path = '', ...search] = target.split('?');
-      const found = this.#router(path).find(({ route }) => route.method === 'GET')!;
-      const call = { ...found, caller, message, unreachable };
+      const found = this.#router(path).find(({ route }) => route.method === method)!;
+      const call = { ...found, caller, message, unreachable, hasSynced };
       const result =
-        (await this.#authorize(call)) ?? (await this.#run(call, NOTHING, search.join('?')));
+        (await this.#authorize(call)) ??
+        (method === 'GET' ? await this.#run(call, NOTHING, search.join('?')) : ALLOWED);
       assert('ok' in result, 'a route that a console page reads must return a result, not a file');
+      hasSynced ||= result.ok && method === 'GET' && found.route.syncsFirst !== false;
+      const warning = result.ok ? await this.#warning(found.route) : undefined;
+      if (warning) warnings.set(warning.problem, warning);
       return result;
     };
-    const results = await Promise.all(targetsFor(caller).map(answer));
-    return { ...identified, results, unreachable: [...unreachable.values()] };
+    return { ...identified, request, unreachable, warnings };
   }
 
   /** What to tell the caller if the request has succeeded. */
@@ -193,13 +194,15 @@ export class OperatorRoutes {
   async #run(call: Call, bytes: Uint8Array, search: string): Promise<Answer> {
     try {
       const request = this.#parse(call, bytes, search);
-      const unreachable = await syncFor(call.route, request.query, this.#view());
+      const unreachable = call.hasSynced
+        ? []
+        : await syncFor(call.route, request.query, this.#view());
       for (const [url, name] of unreachable) call.unreachable.set(url, name);
       const answer = await call.route.run(request).catch((error: unknown) => {
         if (error instanceof OutOfScope) return this.#deny(call, error.answer);
         throw error;
       });
-      return qualified(answer ?? this.#notReady(), [...unreachable.values()]);
+      return qualified(answer ?? this.#notReady(), [...call.unreachable.values()]);
     } catch (error) {
       if (error instanceof Stopped) return this.#notReady();
       if (!(error instanceof BadRequest)) throw error;

@@ -11,8 +11,7 @@ import { adviceOf, type Refusal } from '../../core/runtime/result.ts';
 import { isBlank, printableData } from '../../io/printable.ts';
 import { withCookie } from '../api/answer.ts';
 import { isEncrypted, isLocalConnection, queryString } from '../api/caller.ts';
-import { type Answers, HTTPS_REQUIRED } from '../api/handler.ts';
-import type { Caller } from '../api/route.ts';
+import { HTTPS_REQUIRED, type OperatorRoutes } from '../api/handler.ts';
 import type { Viewer } from './frame.ts';
 import type { Html } from './html.ts';
 import { frame, linkedPages } from './layout.ts';
@@ -22,21 +21,16 @@ import { type ConsolePage, pageAt } from './page.ts';
 import { UI } from './paths.ts';
 import { CONSOLE_POLICY, CONSOLE_STYLE } from './style.ts';
 
-/** Calls an admin route for the data that a page needs. */
-export type ApiFetcher = (
-  message: IncomingMessage,
-  targetsFor: (caller: Caller) => readonly string[],
-) => Promise<Answers>;
+type OpenApi = OperatorRoutes['pageApi'];
 
 /** Handles a browser's GET; undefined if there is no such page. `ssoUrl` starts single sign-on. */
 export type Console = (
   path: string,
   message: IncomingMessage,
-  fetchApi: ApiFetcher,
+  openApi: OpenApi,
   ssoUrl?: string,
 ) => Promise<WebResponse> | undefined;
 
-const SCRIPT = new URL('./script/main.js', import.meta.url);
 /** Also served without the console's prefix, as in the link that a new server prints. */
 const LOGIN = '/login';
 
@@ -48,10 +42,11 @@ export type Site = Pick<Viewer, 'caName' | 'baseUrl' | 'routes'> & {
 export function openConsole(site: () => Site): Console {
   const files = new Map<string, WebResponse>([
     ['/console.css', file('text/css', CONSOLE_STYLE)],
-    ['/console.js', file('text/javascript', readFileSync(SCRIPT, 'utf8'))],
+    ['/main.js', script('main.js')],
+    ['/batch.js', script('batch.js')],
     ['/console.svg', file('image/svg+xml', iconOf(LOGO))],
   ]);
-  return (fullPath, message, fetchApi, ssoUrl) => {
+  return (fullPath, message, openApi, ssoUrl) => {
     if (fullPath === '/' || fullPath === UI) return Promise.resolve(goTo(`${UI}/`));
     const path = fullPath.startsWith(`${UI}/`)
       ? fullPath.slice(UI.length)
@@ -70,7 +65,7 @@ export function openConsole(site: () => Site): Console {
     }
     // A form also sends the fields that were left blank.
     const filled = new URLSearchParams([...query].filter(([, value]) => !isBlank(value)));
-    return page && render(path, filled, message, fetchApi, site(), ssoUrl);
+    return page && render(path, filled, message, openApi, site(), ssoUrl);
   };
 }
 
@@ -90,50 +85,43 @@ async function render(
   path: string,
   query: URLSearchParams,
   message: IncomingMessage,
-  fetchApi: ApiFetcher,
+  openApi: OpenApi,
   site: Site,
   ssoUrl: string | undefined,
-  invalid?: Refusal,
 ): Promise<WebResponse> {
-  const { page, id } = pageAt(site.pages, path)!;
-  const params = page.query?.(query) ?? query;
-  const targets = page.routes.map((target, at) => {
-    const fullPath = target.replace(/\{\w+\}/, () => id);
-    return at === 0 && params.size > 0 && !invalid ? `${fullPath}?${params.toString()}` : fullPath;
-  });
-  // The start page is the first one that the viewer may open.
-  const destination = (caller: Caller): string => {
-    return path === '/' ? (linkedPages(site.pages, { ...site, caller })[0]?.path ?? path) : path;
-  };
-  const answers = await fetchApi(message, (caller) =>
-    destination(caller) === path ? targets : [],
-  );
-  if ('refused' in answers) {
+  const api = await openApi(message);
+  if ('refused' in api) {
     const isLink =
-      answers.refused.code === 'cross_site_request' &&
-      message.headers['sec-fetch-mode'] === 'navigate';
+      api.refused.code === 'cross_site_request' && message.headers['sec-fetch-mode'] === 'navigate';
     if (isLink) return login(message, backOf(message.url ?? '/'), ssoUrl, true);
-    return refusal(answers.refused, message, ssoUrl);
+    return refusal(api.refused, message, ssoUrl);
   }
-  if (destination(answers.caller) !== path) return goTo(UI + destination(answers.caller));
-  const [data, ...others] = answers.results.map((result, at) => {
+  const { caller, cookie } = api;
+  // The start page is the first one that the viewer may open.
+  const start = path === '/' ? linkedPages(site.pages, { ...site, caller })[0]?.path : undefined;
+  if (start !== undefined && start !== path) return goTo(UI + start);
+  const { page, id } = pageAt(site.pages, path)!;
+  const get = (route: string, search = '') =>
+    api.request('GET', `${route.replace(/\{\w+\}/, () => id)}?${search}`);
+  const [firstRoute, ...otherRoutes] = page.routes;
+  const [answer, ...results] = await Promise.all([
+    page.load?.(api, query) ?? get(firstRoute, String(page.query?.(query) ?? query)),
+    ...otherRoutes.map((route) => get(route)),
+  ]);
+  const invalid =
+    !answer.ok && answer.code === 'invalid_request' && page.hasFilters ? answer : undefined;
+  const first = invalid ? await get(firstRoute) : answer;
+  const [data, ...others] = [first, ...results].map((result, at) => {
     const mayBeDisabled = page.routes[at] === page.allowsDisabled;
     if (!result.ok && result.code === 'not_enabled' && mayBeDisabled) return null;
     // Bidirectional control characters could make text appear different from what was sent.
     return result.ok ? printableData(result.value) : undefined;
   });
-  const [first] = answers.results;
-  if (first?.ok === false && first.code === 'invalid_request' && page.hasFilters && !invalid)
-    return render(path, query, message, fetchApi, site, ssoUrl, first);
-  if (first?.ok === false && data !== null) return refusal(first, message);
-  const { caller, unreachable } = answers;
+  if (!first.ok && data !== null) return refusal(first, message);
   const viewer: Viewer = { ...site, caller, path, query, invalid, nowMs: Date.now() };
-  const content = page.render(data, viewer, ...others);
-  const shown = document(
-    invalid ? 400 : 200,
-    frame(site.pages, viewer, page.title, content, unreachable),
-  );
-  return answers.cookie === undefined ? shown : withCookie(shown, answers.cookie);
+  const content = frame(site.pages, viewer, page.title, page.render(data, viewer, ...others), api);
+  const shown = document(invalid ? 400 : 200, content);
+  return cookie === undefined ? shown : withCookie(shown, cookie);
 }
 
 /** Renders an error response as a page. */
@@ -167,6 +155,13 @@ export function document(status: number, page: Html): WebResponse {
     ...COMMON,
   ] as const;
   return { status, headers, body: page.markup, route: 'admin' };
+}
+
+function script(name: string): WebResponse {
+  return file(
+    'text/javascript',
+    readFileSync(new URL(`./script/${name}`, import.meta.url), 'utf8'),
+  );
 }
 
 function file(type: string, body: string): WebResponse {

@@ -128,15 +128,30 @@ export function renderDialog(dialog: {
   const { id, button, confirm = button, title, text, call, preview, fields, kind } = dialog;
   const variant = kind === 'destructive' ? 'grave' : 'strong';
   const previewButton = preview && html`<button data-preview="${preview}">Preview</button> `;
-  return html`<button type="button" class="${kind === 'plain' ? '' : variant}" data-open="${id}">${button}</button>
-<dialog id="${id}" aria-labelledby="${id}-title">
-<form data-call="${call}"${dialog.needsPreview && html` data-needs-preview="${preview}"`}>
-<h2 id="${id}-title">${title}</h2>
-<p>${text}</p>
+  const attributes = html`data-call="${call}"${dialog.needsPreview && html` data-needs-preview="${preview}"`}`;
+  const content = html`<p>${text}</p>
 ${fields}
 <div role="alert"></div>
 <output></output>
-<div class="acts"><button class="${variant}">${confirm}</button> ${previewButton}<button type="button" data-close>Cancel</button></div>
+<div class="acts"><button class="${variant}">${confirm}</button> ${previewButton}<button type="button" data-close>Cancel</button></div>`;
+  return formDialog(
+    { id, button, title, variant: kind === 'plain' ? '' : variant },
+    attributes,
+    content,
+  );
+}
+
+/** A button of the class `variant` that opens a dialog, whose form has these attributes. */
+export function formDialog(
+  { id, button, title, variant }: Record<'id' | 'button' | 'title' | 'variant', string>,
+  attributes: Html,
+  content: Html,
+): Html {
+  return html`<button type="button" class="${variant}" data-open="${id}">${button}</button>
+<dialog id="${id}" aria-labelledby="${id}-title">
+<form ${attributes}>
+<h2 id="${id}-title">${title}</h2>
+${content}
 </form>
 </dialog>`;
 }

@@ -30,7 +30,7 @@ export function renderDocument(title: string, body: Html): Html {
 <title>${title}</title>
 <link rel="stylesheet" href="${UI}/console.css">
 <link rel="icon" href="${UI}/console.svg" type="image/svg+xml">
-<script type="module" src="${UI}/console.js"></script>
+<script type="module" src="${UI}/main.js"></script>
 </head>
 <body>
 <a class="skip" href="#main">Skip to content</a>

@@ -1,7 +1,9 @@
 // The shell around every console page: navigation, search, and who is logged in.
 // Invariant: it links only to pages that the viewer may open.
 
+import { explanationText } from '../../core/lib/explanation.ts';
 import { unreachableText } from '../../core/runtime/result.ts';
+import type { PageApi } from '../api/handler.ts';
 import { roleName } from './format.ts';
 import { may, renderDocument, type Viewer } from './frame.ts';
 import { type Html, html } from './html.ts';
@@ -14,7 +16,7 @@ export function frame(
   viewer: Viewer,
   title: string,
   content: Html,
-  unreachable: readonly string[] = [],
+  { unreachable, warnings }: Pick<PageApi, 'unreachable' | 'warnings'>,
 ): Html {
   const { caller } = viewer;
   // An operator who is limited to some CAs must not learn about the others.
@@ -28,7 +30,9 @@ ${pages.map(searchBox)}
 <form class="who" data-call="DELETE /admin/session" data-go="${UI}/login"><span>${caller.name}<span class="role"> · ${roleName(caller.role)}</span></span>
 <button class="plain">Log out</button></form>
 <main id="main"><div id="alert" role="alert"></div>
-${unreachable.length === 0 ? undefined : html`<p class="notice"><b>This page may be incomplete:</b> ${unreachableText(unreachable)}.</p>`}
+${unreachable.size === 0 ? undefined : html`<p class="notice"><b>This page may be incomplete:</b> ${unreachableText([...unreachable.values()])}.</p>`}
+${[...warnings.values()].map((warning) => html`<p class="notice sentence">${explanationText(warning)}.</p>`)}
+<div id="batches" data-operator="${caller.name}"></div><script type="module" src="${UI}/batch.js"></script>
 ${content}
 </main>
 </div>`,

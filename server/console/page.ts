@@ -1,7 +1,8 @@
 // The definition of a console page. Its data comes from admin routes, called with the viewer's role.
 // Invariant: a page shows nothing that its viewer could not get from the API.
 
-import type { Api } from '../api/route.ts';
+import type { Result } from '../../core/runtime/result.ts';
+import type { Api, LocalApi } from '../api/route.ts';
 import type { Config } from '../config/config.ts';
 import type { Viewer } from './frame.ts';
 import type { Html } from './html.ts';
@@ -19,6 +20,8 @@ export interface ConsolePage {
   readonly isEnabled?: (config: Config) => boolean;
   /** The GET routes that it reads, with the ID in place of `{…}`. The first gets the page's query. */
   readonly routes: readonly [string, ...string[]];
+  /** Makes its own requests, in place of the one to the first route. */
+  readonly load?: (api: LocalApi, query: URLSearchParams) => Promise<Result>;
   /** Changes the query on its way to the first route. */
   readonly query?: (query: URLSearchParams) => URLSearchParams;
   /** It has a `filterForm`, so after an invalid query it is shown with the data for an empty one. */

@@ -183,6 +183,11 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 .stale::before { content: "Updating failed, so this page may be out of date. Retrying…"; display: block; }
 .detail { display: block; color: var(--soft); }
 .notice.warn { background: var(--warn-soft); color: var(--warn); }
+.notice.done { background: var(--good-soft); color: var(--accent); }
+.notice :is(.table, pre) { color: var(--ink); }
+.notice summary { padding: .3rem 0; }
+.notice .acts { margin-top: .5rem; }
+#selection .acts { align-items: center; margin-bottom: 1rem; }
 .notice .detail { color: var(--ink); }
 .notice li + li { margin-top: .5rem; }
 .total { margin: 0 0 .5rem; color: var(--soft); }

@@ -101,11 +101,11 @@ export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): Adm
     if (methods.includes(message.method ?? '')) return operator.answer(path, message);
     return wrongMethod([...(name === undefined ? [] : ['POST']), ...methods]);
   };
-  const fetchApi = operator.answers.bind(operator);
+  const openApi = operator.pageApi.bind(operator);
   const servePage = (path: string, message: IncomingMessage) => {
     const request = { message, server: views.server, node: views.operator, authentication, log };
     return (
-      SINGLE_SIGN_ON?.serve(path, request) ?? views.pages(path, message, fetchApi, sso()?.loginUrl)
+      SINGLE_SIGN_ON?.serve(path, request) ?? views.pages(path, message, openApi, sso()?.loginUrl)
     );
   };
   const serve: AdminHandler['serve'] = (path, message, reply) => {

@@ -118,7 +118,7 @@ async function trafficOf(node: Member, browser: CookieBrowser) {
     const id = new Map(Object.entries(ids)).get(path.split('/')[1]!);
     return { path: UI + path.replace('*', id!), status: 200 };
   });
-  const { poll, action } = headersOfScript((await browser.send(`${UI}/console.js`)).text);
+  const { poll, action } = headersOfScript((await browser.send(`${UI}/main.js`)).text);
   // The unknown field keeps an action from taking effect.
   const routes = ROUTES.map(({ method, path, minRole }) => ({
     method,

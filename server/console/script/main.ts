@@ -1,7 +1,6 @@
 // The console's browser script: submits actions and refreshes live sections. It is driven by HTML
 // attributes and knows nothing about specific pages.
-// Invariant: API responses are inserted as text; only the server's own pages are used as markup. It
-// has no imports, so that it is served as one file.
+// Invariant: API responses are inserted as text; only the server's own pages are used as markup.
 
 /** Marks a request as automatic, so that it does not keep an idle session alive. */
 const BACKGROUND: HeadersInit = { Accept: 'text/html', 'Akamu-Background': '1' };
@@ -14,7 +13,17 @@ const NOT_COPIED_MS = 8_000;
 /** Far more than any CSR. The server reports what is wrong with the beginning of a larger file. */
 const MAX_FILE_BYTES = 40_000;
 const LOG_IN = 'POST /admin/session';
-const SESSION_ENDED = 'Your session had already ended, so the action was not carried out.';
+/** What each kind of call adds when its response is lost. */
+const IF_LOST = {
+  action: 'The action may have been carried out, so check before you repeat it.',
+  preview: 'Nothing was changed. Try again.',
+  batch: 'It is safe to continue.',
+};
+/** What the login page says, by its URL's fragment. */
+const ARRIVALS = new Map([
+  ['#session-ended', 'Your session had already ended, so the action was not carried out.'],
+  ['#unfinished', 'Your session ended before the action was finished. Log in to continue it.'],
+]);
 /** Response members that the server reveals only once. */
 const SECRETS = ['token', 'secret', 'password'];
 const SHOWN: { readonly [name: string]: string } = {
@@ -45,8 +54,14 @@ const DETAILS = [
   ['serial', 'Serial'],
 ] as const;
 
-type Json = { readonly [member: string]: unknown };
-type Failure = [text: string, command?: string | undefined];
+export type Json = { readonly [member: string]: unknown };
+/** `isRefusal` means that the server has answered, so that other calls may succeed. */
+type Failure = {
+  readonly text: string;
+  readonly command?: string | undefined;
+  readonly isRefusal: boolean;
+};
+type Outcome = { answer: Json; failure?: never } | { answer?: never; failure: Failure };
 
 document.addEventListener('click', (event) => {
   const button = event.target instanceof Element ? event.target.closest('button') : null;
@@ -84,32 +99,29 @@ document
   .querySelector('nav [aria-current]')
   ?.scrollIntoView({ block: 'nearest', inline: 'center' });
 
-/**
- * Sends a call such as `POST /admin/revoke`. Resolves to the response, or to the arguments of an
- * alert. If the session has ended, it also goes to the login page.
- */
-async function send(call: string, body: Json, isPreview: boolean): Promise<Json | Failure> {
+/** Sends a call such as `POST /admin/revoke`. If the session has ended, it goes to the login page. */
+export async function send(call: string, body: Json, kind: keyof typeof IF_LOST): Promise<Outcome> {
   const [method = 'POST', path = '/'] = call.split(' ');
   const headers = { 'Content-Type': 'application/json' };
   const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
   const init = { method, headers, body: JSON.stringify(body), signal };
   const response = await fetch(path, init).catch(() => undefined);
   const answer: Json | undefined = await response?.json().catch(() => undefined);
-  if (response?.ok && answer) return answer;
+  if (response?.ok && answer) return { answer };
   if (response?.status === 401 && call !== LOG_IN) {
     const back = encodeURIComponent(location.pathname + location.search);
-    location.assign(`/admin/ui/login?back=${back}#session-ended`);
-    return [SESSION_ENDED];
+    const fragment = kind === 'batch' ? '#unfinished' : '#session-ended';
+    location.assign(`/admin/ui/login?back=${back}${fragment}`);
+    return { failure: { text: ARRIVALS.get(fragment)!, isRefusal: false } };
   }
   // A proxy's error has no code of ours, and does not tell whether the node got the request.
   const { code, error, advice = answer } = answer ?? {};
   if (typeof code !== 'string' || typeof error !== 'string') {
     const lost = `Akamu's response did not arrive${response ? ` (status ${response.status})` : ''}`;
-    const doubt = 'The action may have been carried out, so check before you repeat it';
-    return [`${lost}. ${isPreview ? 'Nothing was changed. Try again' : doubt}.`];
+    return { failure: { text: `${lost}. ${IF_LOST[kind]}`, isRefusal: false } };
   }
   const { fix, command } = advice as { fix?: string; command?: string };
-  return [fix ? `${error}; ${fix}` : error, command];
+  return { failure: { text: fix ? `${error}; ${fix}` : error, command, isRefusal: true } };
 }
 
 /** Sends a form's call or its preview, and shows the result. */
@@ -118,13 +130,13 @@ async function perform(source: HTMLFormElement, call: string, body: Json): Promi
   const buttons = source.querySelectorAll('button');
   for (const button of buttons) button.disabled = true;
   showAlert(source, '');
-  const result = await send(call, body, isPreview);
+  const { answer, failure } = await send(call, body, isPreview ? 'preview' : 'action');
   for (const button of buttons) button.disabled = false;
   // Escape may have closed the dialog meanwhile.
   if (!isPreview) source.closest('dialog')?.showModal();
-  if (Array.isArray(result)) showAlert(source, ...result);
-  else if (isPreview) showPreview(source, body, result);
-  else succeed(source, result);
+  if (failure) showAlert(source, failure.text, failure.command);
+  else if (isPreview) showPreview(source, body, answer);
+  else succeed(source, answer);
 }
 
 function showPreview(source: HTMLFormElement, sent: Json, answer: Json): void {
@@ -335,7 +347,7 @@ async function renew(id: string): Promise<void> {
 function readFragment(): void {
   const form = document.querySelector<HTMLFormElement>('form#login');
   if (form === null) return;
-  if (location.hash === '#session-ended') showAlert(form, SESSION_ENDED);
+  showAlert(form, ARRIVALS.get(location.hash) ?? '');
   const first = /^#first=([\w-]+)$/.exec(location.hash)?.[1];
   if (first === undefined) return;
   history.replaceState(null, '', location.pathname);
@@ -349,7 +361,7 @@ function showAlert(source: HTMLElement, text: string, command?: string): void {
   alert?.append(': ', withCopyButton(element('code', command), 'copyable command', command));
 }
 
-function element<K extends keyof HTMLElementTagNameMap>(
+export function element<K extends keyof HTMLElementTagNameMap>(
   tag: K,
   text: string,
 ): HTMLElementTagNameMap[K] {

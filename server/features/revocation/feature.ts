@@ -17,5 +17,8 @@ export const revocationFeature: Feature = {
     ...(await import('./routes.ts')).RECALL_ROUTES,
     ...(await import('./import/routes.ts')).IMPORT_ROUTES,
   ],
-  pages: async () => (await import('./pages.ts')).RECALL_PAGES,
+  pages: async () => [
+    ...(await import('./pages.ts')).RECALL_PAGES,
+    ...(await import('./selection-pages.ts')).SELECTION_PAGES,
+  ],
 };

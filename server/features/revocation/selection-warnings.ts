@@ -74,7 +74,7 @@ export async function lostFileWarnings(api: AdminApi, query: Query, reason: numb
   });
   const problem = `not selected: ${pluralize(lost.length, 'certificate')} with this name that only index.txt lists`;
   const details = truncateList(rows, PREVIEW).flatMap((row) => `  ${row}`.split('\n'));
-  return [{ problem, fix: 'check the subject, and revoke by serial number:', details }];
+  return [{ problem, fix: 'check the subject, and revoke by serial number', details }];
 }
 
 export function lostFileCommand(serial: string, ca: string, reason: number): string {

@@ -11,6 +11,7 @@ import type { LostPeriod } from '../certificates/api/schemas/certificates.ts';
 import { fetchLive } from '../certificates/cli/certificates.ts';
 import type { Query } from '../certificates/cli/filters.ts';
 import type { CertificateItem } from '../certificates/queries/certificates.ts';
+import { type Action, MAX_REVOKED } from './actions.ts';
 import {
   holderWarnings,
   lostFileWarnings,
@@ -21,15 +22,6 @@ import {
   type Warning,
 } from './selection-warnings.ts';
 
-export interface Action {
-  readonly kind: 'revoke' | 'recall';
-  readonly reason: number;
-  /** The route that carries it out. */
-  readonly path: string;
-  /** The most certificates that may be selected. */
-  readonly limit: number;
-}
-
 export interface Selection {
   /** Subordinate CAs come first, as they matter most, and then partial matches. */
   readonly items: readonly CertificateItem[];
@@ -37,17 +29,10 @@ export interface Selection {
   readonly lostPeriods: readonly LostPeriod[] | undefined;
 }
 
-/** Revoking more than this calls for a decision about the CA itself. */
-export const MAX_REVOKED = 10_000;
-
 const KEYS_STAY_USABLE: Explanation = {
   problem: 'a key is blocked only once its certificate is revoked, so a renewal may keep it',
   fix: 'make sure that these clients renew with new keys',
 };
-
-export function revocation(reason: number): Action {
-  return { kind: 'revoke', reason, path: '/admin/revoke', limit: MAX_REVOKED };
-}
 
 /** Rejects with an AdminFailure if the caller may not take the action, or too many match. */
 export async function select(api: AdminApi, query: Query, action: Action): Promise<Selection> {

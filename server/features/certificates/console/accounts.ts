@@ -12,6 +12,7 @@ import { contactText } from '../queries/requesters.ts';
 import { ACCOUNT_STATES } from '../queries/states.ts';
 import { clientRows, eabKeyRow } from './requester.ts';
 import { renderAccess } from './same-holder.ts';
+import { accountDialog, personDialog } from './selection-dialogs.ts';
 
 const COLUMNS: readonly Column[] = [
   ['Contact', 'wide'],
@@ -61,7 +62,9 @@ export function accountPage(account: AccountDetails, viewer: Viewer): Html {
   const listUrl = `${UI}/certificates?account=${own}`;
   const canDeactivate =
     state === 'valid' && may(viewer, 'POST /admin/accounts/{account}/deactivate');
-  const actions = canDeactivate ? deactivation(own, account) : undefined;
+  const address = account.person && contactText(contact.slice(0, 1));
+  const revocation = address ? personDialog(viewer, address) : accountDialog(viewer, id);
+  const actions = html`${revocation} ${canDeactivate ? deactivation(own, account) : undefined}`;
   return html`${heading(contactText(contact) || `Account ${id}`, { parent: ['/accounts', 'Accounts'], actions })}
 ${renderDetails([
   ['Status', badge(state)],

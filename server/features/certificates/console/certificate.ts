@@ -5,10 +5,8 @@ import { MANUAL } from '../../../../core/features/acme/records/records.ts';
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { isIdentifierType, NAME_TYPES } from '../../../../core/lib/names/name-types.ts';
-import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { formatSecond } from '../../../../io/printable.ts';
 import {
-  type Choice,
   certificateButtons,
   copyable,
   pemLink,
@@ -33,17 +31,7 @@ import { statusBadge } from './certificates.ts';
 import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
 import { renderHolderNotes, renderSameHolder, renderSharedName } from './same-holder.ts';
 import { renderSameKey, sameKeyNotice } from './same-key.ts';
-
-export const REASONS: readonly Choice[] = (
-  [
-    ['unspecified', 'Unspecified'],
-    ['keyCompromise', 'Key compromise: the private key may have leaked'],
-    ['superseded', 'Superseded: a newer certificate replaces it'],
-    ['cessationOfOperation', 'Cessation of operation: the host is retired'],
-    ['affiliationChanged', 'Affiliation changed: the names have a new owner'],
-    ['privilegeWithdrawn', 'Privilege withdrawn: no longer authorized'],
-  ] as const
-).map(([name, text]) => [String(REVOCATION_REASONS[name]), text]);
+import { accountDialog, keyDialog, personDialog, REASONS } from './selection-dialogs.ts';
 
 export function certificatePage(
   certificate: CertificateDetails,
@@ -61,10 +49,11 @@ ${canRevoke ? revocation(certificate, others) : undefined}`;
   return html`${heading(namesText(shownNames(certificate), 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
 ${revokedNotice(certificate, viewer, others)}
 ${recall && recallNotice(recall)}
-${others?.sameKey && sameKeyNotice(others.sameKey)}
+${others?.sameKey && sameKeyNotice(others.sameKey, viewer)}
 ${state === 'untrusted' ? html`<p class="notice"><b>Untrusted:</b> part of the chain that it was issued with is revoked, withdrawn or expired.</p>` : undefined}
 ${coverageGap && coverageNotice(coverageGap)}
 ${renderDetails(contentsOf(certificate, viewer))}
+${followUps(certificate, viewer, others)}
 ${others?.sameKey && renderSameKey(others.sameKey)}
 ${renderSameHolder(others)}
 ${renderSharedName(others)}
@@ -72,6 +61,19 @@ ${renderSharedName(others)}
 ${renderDetails(issuanceOf(certificate, viewer))}
 <h2>PEM</h2>
 <pre tabindex="0">${pemText(pem)}</pre>`;
+}
+
+function followUps(certificate: CertificateDetails, viewer: Viewer, others?: SameHolder) {
+  const { key, account, names, person } = certificate;
+  const address = names.find((name) => name.includes('@'));
+  const hasAccount = ![SERVER, MANUAL, IMPORTED].includes(account) && !(person && address);
+  const dialogs = [
+    // The notice of a compromised key has this one.
+    others?.sameKey ? undefined : keyDialog(viewer, key),
+    address === undefined ? undefined : personDialog(viewer, address),
+    hasAccount ? accountDialog(viewer, account) : undefined,
+  ].filter((dialog) => dialog !== undefined);
+  return dialogs.length === 0 ? undefined : html`<div class="acts">${dialogs}</div>`;
 }
 
 function revokedNotice(certificate: CertificateDetails, viewer: Viewer, others?: SameHolder) {

@@ -16,7 +16,13 @@ import {
 import { heading, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
-import { type Column, hrefWith, renderResults } from '../../../console/tables.ts';
+import {
+  type Cell,
+  type Column,
+  hrefWith,
+  renderResults,
+  renderTable,
+} from '../../../console/tables.ts';
 import type { CaList } from '../../ca/api/authorities.ts';
 import type { CertificateList } from '../api/certificate-list.ts';
 import { manualDialogs } from '../manual/dialogs.ts';
@@ -27,6 +33,7 @@ import { shownNames } from '../queries/names.ts';
 import { CERTIFICATE_STATE_FILTERS, MISSED_DAYS, RECALL_PROGRESS } from '../queries/states.ts';
 import { revocationText } from '../recall-text.ts';
 import { renderRequester } from './requester.ts';
+import { hasFilter, searchDialogs } from './selection-dialogs.ts';
 
 const STATES = anyOf(CERTIFICATE_STATE_FILTERS);
 const PROGRESS = anyOf(RECALL_PROGRESS);
@@ -44,6 +51,7 @@ const SOURCES: readonly Choice[] = [
 ];
 /** Added by the page, and no filters. */
 const OWN_PARAMETERS = ['total', 'suggest'];
+const PAGING = ['after', 'limit', ...OWN_PARAMETERS];
 
 /** The API query. It excludes Akamu's own certificates unless the search could be for one. */
 export function certificateQuery(query: URLSearchParams): URLSearchParams {
@@ -61,27 +69,40 @@ export function certificateQuery(query: URLSearchParams): URLSearchParams {
 export function certificatesPage(found: CertificateList, viewer: Viewer, caList?: CaList): Html {
   const cas = caList?.items ?? [];
   const query = certificateQuery(viewer.query);
-  const results = renderResults(found, viewer, 'certificates', columns(viewer), (item) => {
-    const { serial, issuedMs, notAfterMs, recall } = item;
-    const names = matchesFirst(shownNames(item), query.get('exactName') ?? query.get('name'));
-    const isPartial = item.matchedName === null && !query.get('name')?.includes('*');
-    const matchNote = isPartial ? html` <span class="note">partial match</span>` : undefined;
-    const recallNote =
-      recall && html` <span class="detail recall">${revocationText(recall)}</span>`;
-    return [
-      html`<a href="${UI}/certificates/${encodeURIComponent(serial)}" title="${names.join(', ')}">${namesText(names) || serial}</a>`,
-      html`${statusBadge(item)}${matchNote}${recallNote}`,
-      mono(shortSerial(serial)),
-      day(issuedMs),
-      html`${day(notAfterMs)} ${relative(notAfterMs, viewer.nowMs)}`,
-      renderRequester(item, viewer),
-    ];
-  });
-  const actions = html`${viewer.invalid ? undefined : exportLink(query)} ${manualDialogs(cas, viewer)}`;
+  const results = renderResults(found, viewer, 'certificates', columns(sortOrder(viewer)), (item) =>
+    rowOf(item, viewer),
+  );
+  const search = new URLSearchParams([...query].filter(([name]) => !PAGING.includes(name)));
+  const isSelectable = hasFilter(search) && !viewer.invalid && found.items.length > 0;
+  const actions = html`${viewer.invalid ? undefined : exportLink(search)} ${isSelectable ? searchDialogs(viewer, search) : undefined} ${manualDialogs(cas, viewer)}`;
   return html`${heading('Certificates', { actions })}
 ${filters(viewer, query)}
 ${totalOf(found)}${suggestions(found, viewer)}${macAddressHint(found, query)}
 ${results}`;
+}
+
+export function certificateTable(items: readonly CertificateItem[], viewer: Viewer): Html {
+  return renderTable(
+    columns(),
+    items.map((item) => rowOf(item, viewer)),
+  );
+}
+
+function rowOf(item: CertificateItem, viewer: Viewer): readonly Cell[] {
+  const { query, nowMs } = viewer;
+  const { serial, issuedMs, notAfterMs, recall } = item;
+  const names = matchesFirst(shownNames(item), query.get('exactName') ?? query.get('name'));
+  const isPartial = item.matchedName === null && query.get('name')?.includes('*') === false;
+  const matchNote = isPartial ? html` <span class="note">partial match</span>` : undefined;
+  const recallNote = recall && html` <span class="detail recall">${revocationText(recall)}</span>`;
+  return [
+    html`<a href="${UI}/certificates/${encodeURIComponent(serial)}" title="${names.join(', ')}">${namesText(names) || serial}</a>`,
+    html`${statusBadge(item)}${matchNote}${recallNote}`,
+    mono(shortSerial(serial)),
+    day(issuedMs),
+    html`${day(notAfterMs)} ${relative(notAfterMs, nowMs)}`,
+    renderRequester(item, viewer),
+  ];
 }
 
 export function statusBadge({ state, renewed, coverageGap, recall }: CertificateItem): Html {
@@ -92,17 +113,14 @@ export function statusBadge({ state, renewed, coverageGap, recall }: Certificate
 }
 
 /** The search index is sorted by expiry alone. */
-function columns(viewer: Viewer): readonly Column[] {
+function sortOrder(viewer: Viewer) {
   const isAscending = viewer.query.get('soonest') === 'true';
-  const reverseHref = hrefWith(viewer, { soonest: isAscending ? null : 'true' });
-  return [
-    ['Names', 'wide'],
-    'Status',
-    'Serial',
-    'Issued',
-    ['Expires', 'fit', { isAscending, reverseHref }],
-    ['Requested by', 'cut'],
-  ];
+  return { isAscending, reverseHref: hrefWith(viewer, { soonest: isAscending ? null : 'true' }) };
+}
+
+function columns(order?: ReturnType<typeof sortOrder>): readonly Column[] {
+  const expiry: Column = order ? ['Expires', 'fit', order] : 'Expires';
+  return [['Names', 'wide'], 'Status', 'Serial', 'Issued', expiry, ['Requested by', 'cut']];
 }
 
 function totalOf({ items, total }: CertificateList): Html | undefined {
@@ -132,9 +150,7 @@ function macAddressHint({ items }: CertificateList, query: URLSearchParams): Htm
 }
 
 function exportLink(query: URLSearchParams): Html {
-  const paging = ['after', 'limit', ...OWN_PARAMETERS];
-  const kept = [...query].filter(([name, value]) => value !== '' && !paging.includes(name));
-  const search = new URLSearchParams([...kept, ['format', 'csv']]);
+  const search = new URLSearchParams([...query, ['format', 'csv']]);
   return html`<a class="button" href="/admin/certs?${search.toString()}">Export CSV</a>`;
 }
 

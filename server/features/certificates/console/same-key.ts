@@ -2,18 +2,18 @@
 
 import { shortSerial } from '../../../../core/lib/serial.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
-import { renderCommand } from '../../../console/controls.ts';
 import { dateTime, namesText } from '../../../console/format.ts';
+import type { Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
 import { renderTable } from '../../../console/tables.ts';
 import { shownNames } from '../queries/names.ts';
 import type { SameKey } from '../queries/same-key.ts';
+import { keyDialog } from './selection-dialogs.ts';
 
-export function sameKeyNotice({ items, isCapped, command }: SameKey): Html {
+export function sameKeyNotice({ items, isCapped }: SameKey, viewer: Viewer): Html {
   const count = `${isCapped ? 'over ' : ''}${pluralize(items.length, 'valid certificate')}`;
-  const fix = html`<span class="detail">Revoke all certificates with this key: ${renderCommand(command)}</span>`;
-  return html`<p class="notice"><b>The compromised key is also in ${count},</b> listed on this page. ${fix}</p>`;
+  return html`<div class="notice"><b>The compromised key is also in ${count},</b> listed on this page. ${keyDialog(viewer, items[0]!.key)}</div>`;
 }
 
 export function renderSameKey({ items }: SameKey): Html {

@@ -28,7 +28,8 @@ import { checkFilters } from '../../certificates/cli/filters.ts';
 import { certificateNamedBy } from '../../certificates/cli/serial.ts';
 import { accessLines } from '../../certificates/enrollment-text.ts';
 import type { CertificateItem } from '../../certificates/queries/certificates.ts';
-import { revocation, select, selectsExpired } from '../selection.ts';
+import { revocationOf } from '../actions.ts';
+import { select, selectsExpired } from '../selection.ts';
 import { PREVIEW } from '../selection-warnings.ts';
 import { printSelected, printWarnings } from './preview.ts';
 import { isUnlisted, revokeCertificate, warnOfSameKey } from './revoke.ts';
@@ -62,7 +63,7 @@ export async function revokeCertificates(
     );
   }
   const server = await findServer(values, context);
-  const action = revocation(reason);
+  const action = revocationOf(reason);
   const { items, warnings, lostPeriods } = await select(server, query, action);
   printSelected(context, items, query.name);
   printWarnings(context, warnings);
@@ -76,7 +77,7 @@ export async function revokeCertificates(
       show(values, context, { revoked: [], failed: [], lostPeriods }, () => '');
     return EXIT.ok;
   }
-  return (await revokeFound(server, values, context, items, reason, lostPeriods))
+  return (await revokeFound(server, values, context, items, action, lostPeriods))
     ? EXIT.ok
     : EXIT.failure;
 }
@@ -116,21 +117,21 @@ async function revokeFound(
   values: OptionValues,
   context: Context,
   items: readonly CertificateItem[],
-  reason: number,
+  action: ReturnType<typeof revocationOf>,
   lostPeriods: readonly LostPeriod[] | undefined,
 ): Promise<boolean> {
-  const question = `Permanently revoke ${pluralize(items.length, 'certificate')}? Type yes to confirm: `;
+  const question = `${action.question(pluralize(items.length, 'certificate'))} Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was revoked'))) return false;
   const revoked: string[] = [];
   const holders = new Map<string, Set<string>>();
   const failed: Failure[] = [];
   const unlisted: Failure[] = [];
-  const left = [...items];
+  const bodies = action.bodies(items.map(({ serial }) => serial)).values();
   const work = async (): Promise<void> => {
-    for (let next = left.shift(); next !== undefined; next = left.shift()) {
-      const { serial } = next;
+    for (const body of bodies) {
+      const { serial } = body;
       try {
-        const response = await callRoute(server, 'POST /admin/revoke', { serial, reason });
+        const response = await callRoute(server, 'POST /admin/revoke', body);
         revoked.push(serial);
         const { names = [], ...holder } = printableData(response);
         const access = accessLines(holder).join('\n');

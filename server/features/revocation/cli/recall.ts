@@ -19,8 +19,8 @@ import { confirm, findServer, show } from '../../../cli/server-command.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { queryOf } from '../../certificates/cli/certificates.ts';
 import { checkFilters } from '../../certificates/cli/filters.ts';
+import { REVOKE_IN_DAYS, recallOf } from '../actions.ts';
 import type { RecallItem } from '../queries.ts';
-import { planRecall, REVOKE_IN_DAYS } from '../recall-plan.ts';
 import { select } from '../selection.ts';
 import { printSelected, printWarnings } from './preview.ts';
 
@@ -41,16 +41,14 @@ export async function startRecall(values: OptionValues, context: Context): Promi
         'of the default CA',
     );
   }
-  const { name, action, ...plan } = planRecall(
-    {
-      name: textOption(values, 'as'),
-      reason,
-      explanation: textOption(values, 'explanation'),
-      revokeInDays,
-      revokeReplaced: values.has('revoke-replaced'),
-    },
-    Date.now(),
-  );
+  const options = {
+    name: textOption(values, 'as'),
+    reason,
+    explanation: textOption(values, 'explanation'),
+    revokeInDays,
+    revokeReplaced: values.has('revoke-replaced'),
+  };
+  const { name, ...action } = recallOf(options, Date.now());
   const server = await findServer(values, context);
   const { items, warnings } = await select(server, query, action);
   printSelected(context, items, query.name);
@@ -59,9 +57,9 @@ export async function startRecall(values: OptionValues, context: Context): Promi
     await checkFilters(server, query);
     throw new AdminFailure('no valid certificates match');
   }
-  const question = `${plan.question(pluralize(items.length, 'certificate'))} Type yes to confirm: `;
+  const question = `${action.question(pluralize(items.length, 'certificate'))} Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was recalled'))) return EXIT.failure;
-  const bodies = plan.bodies(items.map(({ serial }) => serial));
+  const bodies = action.bodies(items.map(({ serial }) => serial));
   const { recalled, unlisted } = await recall(server, context, name, bodies, items.length);
   context.stderr(
     `${pluralize(recalled, 'certificate')} recalled as ${name}; track progress with: akamu recall list\n`,

@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import { RECALL_PAGE } from '../../../../core/features/revocation/recall.ts';
 import { withStub } from '../../../../io/testing/builtin-stub.ts';
 import { numberedIds } from '../../../../io/testing/parts.ts';
-import { MAX_REVOKED } from '../selection.ts';
+import { MAX_REVOKED } from '../actions.ts';
 import { KEYS_AT_ONCE, PREVIEW } from '../selection-warnings.ts';
 import { assertRun, BUG, pageOf, testCases } from '../testing/scripted-server.ts';
 

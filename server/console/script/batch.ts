@@ -1,0 +1,129 @@
+// Sends the requests of a previewed selection, shows their progress, and pages through the preview.
+// Invariant: it sends only what the preview held. What is left stays in the browser's storage until
+// it is done or dismissed, and every request is safe to repeat.
+
+import { element, type Json, send } from './main.ts';
+
+/** `data-batch` has one as JSON. */
+interface Batch {
+  readonly call: string;
+  /** The requests that are left. */
+  bodies: readonly Json[];
+  /** The number of certificates, and how many of them the server has confirmed. */
+  readonly total: number;
+  done: number;
+  /** Follows the count, such as "revoked". */
+  readonly outcome: string;
+  readonly link: readonly [text: string, href: string];
+}
+
+const AT_ONCE = 6;
+const SAVE_MS = 500;
+
+const region = document.getElementById('batches')!;
+/** Operators may share a browser. */
+const prefix = `batch ${JSON.stringify(region.dataset['operator'])} `;
+
+for (const [key, text] of Object.entries(localStorage))
+  if (key.startsWith(prefix)) offerRest(addNotice(), key, JSON.parse(text));
+
+document.querySelector<HTMLElement>('[data-batch]')?.addEventListener('click', ({ target }) => {
+  const batch: Batch = JSON.parse((target as HTMLElement).dataset['batch']!);
+  document.getElementById('selection')!.remove();
+  void run(addNotice(), prefix + Date.now(), batch);
+});
+
+document.querySelector('#selection .pager')?.addEventListener('click', turnPage);
+document.querySelector('#selection .pager')?.addEventListener('change', turnPage);
+
+function turnPage({ target }: Event): void {
+  const menu = document.querySelector<HTMLSelectElement>('#selection select')!;
+  const index = menu.selectedIndex + Number((target as HTMLElement).dataset['turn'] ?? 0);
+  menu.selectedIndex = Math.max(0, Math.min(menu.length - 1, index));
+  document.querySelectorAll<HTMLElement>('[data-page]').forEach((page, at) => {
+    page.hidden = at !== menu.selectedIndex;
+  });
+}
+
+async function run(notice: HTMLElement, key: string, batch: Batch): Promise<void> {
+  const left = new Set(batch.bodies);
+  const queue = batch.bodies.values();
+  const problems = new Set<string>();
+  const save = (): void => {
+    batch.bodies = [...left];
+    localStorage.setItem(key, JSON.stringify(batch));
+  };
+  const bar = Object.assign(element('progress', ''), { max: batch.total, value: batch.done });
+  const label = element('label', countText(batch));
+  label.prepend(bar);
+  notice.replaceChildren(label, element('p', 'If you leave this page, you can continue later.'));
+  notice.focus();
+  let isStopped = false;
+  const work = async (): Promise<void> => {
+    for (const body of queue) {
+      const { answer, failure } = await send(batch.call, body, 'batch');
+      if (failure) problems.add([failure.text, failure.command].filter(Boolean).join(': '));
+      else confirm(answer, body);
+      isStopped ||= failure?.isRefusal === false;
+      if (isStopped) return;
+    }
+  };
+  const confirm = ({ current = 1, unlisted }: Json, body: Json): void => {
+    left.delete(body);
+    batch.done += Number(current);
+    bar.value = batch.done;
+    label.lastChild!.textContent = countText(batch);
+    const { cause, fix } = (unlisted ?? {}) as Json;
+    if (cause)
+      problems.add(`no CRL would list some of them once revoked, because ${cause}; ${fix}`);
+  };
+  const timer = setInterval(save, SAVE_MS);
+  try {
+    save();
+    await Promise.all(Array.from({ length: AT_ONCE }, work));
+    save();
+  } catch (error) {
+    problems.add(`the browser cannot store the progress: ${error}`);
+  }
+  clearInterval(timer);
+  if (left.size > 0) offerRest(notice, key, batch);
+  else finish(notice, key, batch);
+  for (const problem of problems)
+    notice.lastChild!.before(Object.assign(element('p', problem), { className: 'sentence' }));
+  notice.focus();
+}
+
+function finish(notice: HTMLElement, key: string, batch: Batch): void {
+  localStorage.removeItem(key);
+  const rest = batch.done < batch.total ? ' The others had expired or were revoked meanwhile.' : '';
+  notice.className = 'notice done';
+  notice.replaceChildren(element('b', `Finished: ${countText(batch)}${rest}`), actions(batch));
+}
+
+/** A response may have been lost, or another tab may still be at work, hence "at least". */
+function offerRest(notice: HTMLElement, key: string, batch: Batch): void {
+  const [resume, dismiss] = [element('button', 'Continue'), element('button', 'Leave the rest')];
+  resume.addEventListener('click', () => void run(notice, key, batch));
+  dismiss.addEventListener('click', () => {
+    localStorage.removeItem(key);
+    notice.remove();
+  });
+  const text = element('b', `Not finished: at least ${countText(batch)}`);
+  notice.replaceChildren(text, actions(batch, resume, dismiss));
+}
+
+function countText({ done, total, outcome }: Batch): string {
+  const [part, whole] = [done, total].map((count) => count.toLocaleString('en'));
+  return `${part} of ${whole} ${total === 1 ? 'certificate' : 'certificates'} ${outcome}.`;
+}
+
+function actions({ link: [text, href] }: Batch, ...controls: readonly HTMLElement[]): HTMLElement {
+  const row = Object.assign(element('div', ''), { className: 'acts' });
+  row.append(...controls, Object.assign(element('a', text), { href, className: 'button' }));
+  return row;
+}
+
+function addNotice(): HTMLElement {
+  const notice = Object.assign(element('div', ''), { className: 'notice warn', tabIndex: -1 });
+  return region.appendChild(notice);
+}
