@@ -110,7 +110,7 @@ test('a console page reads nothing for a caller who is rejected', async () => {
     [{}, 'stopped', 'unavailable'],
     [{}, { refused: MISSING }, 'not_found'],
   ] as const) {
-    const answers = await open({}, identified).routes.pageApi(fakeRequest(parts), () => [PATH]);
+    const answers = await open({}, identified).routes.pageApi(fakeRequest(parts));
     assert.is('refused' in answers && answers.refused.code, code);
   }
 });

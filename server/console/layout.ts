@@ -16,7 +16,7 @@ export function frame(
   viewer: Viewer,
   title: string,
   content: Html,
-  { unreachable, warnings }: Pick<PageApi, 'unreachable' | 'warnings'>,
+  { unreachable = new Map(), warnings = new Map() }: Partial<PageApi> = {},
 ): Html {
   const { caller } = viewer;
   // An operator who is limited to some CAs must not learn about the others.

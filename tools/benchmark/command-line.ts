@@ -18,6 +18,7 @@ import { logBenchmark } from './log.ts';
 import type { Flag } from './options.ts';
 import { overloadBenchmark } from './overload.ts';
 import { predictionBenchmark } from './prediction.ts';
+import { previewBenchmark } from './preview.ts';
 import { renewalsBenchmark } from './renewals.ts';
 import { repairBenchmark } from './repair.ts';
 import { searchBenchmark } from './search.ts';
@@ -52,6 +53,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   searchBenchmark,
   renewalsBenchmark,
   predictionBenchmark,
+  previewBenchmark,
 ];
 
 const FLAG_WIDTH = 20;
