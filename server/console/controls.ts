@@ -60,14 +60,16 @@ function filterField(name: string, value: string, filter: Filter, isInvalid: boo
   if (type === 'hidden')
     return value ? html`<input type="hidden" name="${name}" value="${value}">` : html``;
   const set = value === '' || value === choices?.[0]?.[0] ? '' : ' set';
+  const checked = value === 'true' ? html` checked` : undefined;
   if (type === 'checkbox')
-    return html`<label class="check${set}"><input type="checkbox" name="${name}" value="true"${value === 'true' ? html` checked` : undefined}> ${title}</label>`;
+    return html`<label class="check${set}"><input type="checkbox" name="${name}" value="true"${checked}> ${title}</label>`;
   if (!isText && choices?.some(([choice]) => choice === value || value === ''))
     return html`<label class="menu${set}">${title} ${renderSelect(name, choices, value)}</label>`;
   const mark = isInvalid
     ? html` aria-invalid="true" aria-describedby="invalid" autofocus`
     : undefined;
-  return html`<label class="${type ?? 'text'}${set}">${title} <input type="${type ?? 'search'}" name="${name}" value="${value}" placeholder="${example}"${mark}></label>`;
+  const input = html`<input type="${type ?? 'search'}" name="${name}" value="${value}" placeholder="${example}"${mark}>`;
+  return html`<label class="${type ?? 'text'}${set}">${title} ${input}</label>`;
 }
 
 /** A value with a button that copies it. `what` names it for screen readers. */
