@@ -45,6 +45,7 @@ export function keysPage(found: Page<BindingItem>, viewer: Viewer): Html {
         ? html`<span class="note">${meaning}</span>`
         : html`<span class="note">Created account</span> <a class="mono token" href="${UI}/accounts/${encodeURIComponent(account)}">${account}</a>`;
     const all = html`<div><a href="${UI}/accounts?eabKey=${encodeURIComponent(kid)}">${pluralize(accounts, 'account')}</a></div>`;
+    const logged = encodeURIComponent(`"kid":${JSON.stringify(kid)}`);
     return [
       html`<span class="mono" title="${kid}">${kid}</span>`,
       badge(state, tone),
@@ -52,7 +53,7 @@ export function keysPage(found: Page<BindingItem>, viewer: Viewer): Html {
       grants.length === 0 ? '' : grantList(grants, state === 'revoked'),
       profile ?? '',
       createdMs === null ? '' : day(createdMs),
-      html`<a href="${UI}/audit?chain=operators&amp;type=eab&amp;text=${encodeURIComponent(`"kid":${JSON.stringify(kid)}`)}">${createdBy ?? 'See audit log'}</a>`,
+      html`<a href="${UI}/audit?chain=operators&amp;type=eab&amp;text=${logged}">${createdBy ?? 'See audit log'}</a>`,
       canRevoke && state !== 'revoked' ? revocation(kid) : '',
     ];
   });
