@@ -83,17 +83,17 @@ export function createServer(
   return server.on('clientError', rejectUnparsed);
 }
 
-const CLIENT_ERRORS: { readonly [code: string]: number } = {
-  HPE_HEADER_OVERFLOW: 431,
-  HPE_CHUNK_EXTENSIONS_OVERFLOW: 413,
-  ERR_HTTP_REQUEST_TIMEOUT: 408,
-};
+const CLIENT_ERRORS: ReadonlyMap<string, number> = new Map([
+  ['HPE_HEADER_OVERFLOW', 431],
+  ['HPE_CHUNK_EXTENSIONS_OVERFLOW', 413],
+  ['ERR_HTTP_REQUEST_TIMEOUT', 408],
+]);
 
 /** Node.js would close at once, and a client that is still sending would lose the response. */
 function rejectUnparsed(error: Error, socket: Duplex): void {
   const code = errorCode(error) ?? '';
   const isParseError = code.startsWith('HPE_');
-  const status = CLIENT_ERRORS[code] ?? (isParseError ? 400 : undefined);
+  const status = CLIENT_ERRORS.get(code) ?? (isParseError ? 400 : undefined);
   if (status && socket.writable)
     socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\n\r\n`);
   if (isParseError) setTimeout(() => socket.destroy(), HTTP_LIMITS.restSilenceMs).unref();

@@ -86,13 +86,12 @@ export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): Adm
     hasRevokedIssuer: (leaf) => revokedChainError(presentedChain(leaf), cas()) !== undefined,
     otherIssuers: (leaf) => otherIssuers(leaf, cas()),
   });
-  const { refusals } = views;
   const operator = new OperatorRoutes(
     ROUTES,
     views.operator,
     views.server,
     authentication,
-    refusals,
+    views.refusals,
   );
   const answer = async (path: string, message: IncomingMessage): Promise<Answer | undefined> => {
     const name = NAMES.find((each) => GOSSIP_PATHS[each].path === path);

@@ -32,6 +32,7 @@ import { caServer } from '../features/revocation/listener.ts';
 import { OcspResponses } from '../features/revocation/ocsp.ts';
 import { withOcsp } from '../features/revocation/ocsp-http.ts';
 import { isWithdrawn, revokedBy } from '../features/revocation/own-revocation.ts';
+import { certificateNames } from '../features/revocation/revoked-names.ts';
 import { acceptProxyProtocol } from '../http/client-address.ts';
 import { acceptTlsOnSamePort } from '../http/dual-protocol.ts';
 import { clientListeners, type Listeners, openListeners } from '../http/listeners.ts';
@@ -264,6 +265,7 @@ function serverSide(node: ServerNode): ServerSide {
     reader,
     coverageGaps: (serials) =>
       node.slots.get(CoverageSearch).gaps(node.engine.operator(), reader, authorities, serials),
+    certificateNames: (revocations) => certificateNames(reader, authorities, revocations),
     statistics,
     secret: () => node.secret.current,
     authorities,

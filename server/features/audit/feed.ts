@@ -97,13 +97,8 @@ export class AuditFeed {
 }
 
 /** The lines as a file or syslog gets them. */
-export function positionLines({
-  chain,
-  page,
-  first,
-  before,
-  lines,
-}: AuditPassage): readonly PositionedLine[] {
+export function positionLines(passage: AuditPassage): readonly PositionedLine[] {
+  const { chain, page, first, before, lines } = passage;
   let last = before;
   return lines.map((text, index) => {
     last = lineHash({ sha256 }, last, text);

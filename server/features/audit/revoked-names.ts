@@ -14,19 +14,26 @@ export type CertificateNames = (
   revocations: readonly NamelessRevocation[],
 ) => Promise<readonly string[]>;
 
+declare module '../../api/route.ts' {
+  interface ServerSide {
+    readonly certificateNames: CertificateNames;
+  }
+}
+
 /** Returns the lookup for one search. It reads the certificates of all `upcoming` pages at once. */
 export function revokedNames(load: CertificateNames) {
   const known = new Map<string, string>();
   return async (event: Event, upcoming: readonly AuditPage[]): Promise<string> => {
     const revocation = nameless(event);
     if (revocation === undefined) return '';
-    if (!known.has(keyOf(revocation))) {
+    const key = JSON.stringify(revocation);
+    if (!known.has(key)) {
       const lines = upcoming.flatMap((page) => page.lines);
       const batch = [revocation, ...lines.flatMap((line) => nameless(JSON.parse(line)) ?? [])];
       const names = await load(batch);
-      for (const [index, each] of batch.entries()) known.set(keyOf(each), names[index] ?? '');
+      for (const [at, each] of batch.entries()) known.set(JSON.stringify(each), names[at] ?? '');
     }
-    return known.get(keyOf(revocation))!;
+    return known.get(key)!;
   };
 }
 
@@ -35,8 +42,4 @@ function nameless({ event, serial, names, ca, id }: Event): NamelessRevocation |
   if (event === 'ca: intermediate revoked') return { serial, isCa: true, ca: String(id) };
   if (event !== 'ca: certificate revoked') return undefined;
   return { serial, isCa: false, ca: typeof ca === 'string' ? ca : undefined };
-}
-
-function keyOf(revocation: NamelessRevocation): string {
-  return JSON.stringify(revocation);
 }

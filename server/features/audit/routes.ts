@@ -4,7 +4,6 @@
 import { done } from '../../../core/runtime/result.ts';
 import { route } from '../../api/route.ts';
 import { found, PAGING, parsePaging, parseTimeParameter } from '../../api/search.ts';
-import { certificateNames } from '../revocation/revoked-names.ts';
 import { AUDIT_FILTERS } from './parameters.ts';
 import { auditChain, findAudit, findHeadless, loadHeads } from './queries.ts';
 import { AUDIT_CHAIN, AUDIT_CHAINS, AUDIT_ENTRY_PAGE } from './schemas.ts';
@@ -37,8 +36,7 @@ export const AUDIT_ROUTES = [
       const sinceMs = parseTimeParameter('since', since);
       const untilMs = parseTimeParameter('until', until);
       const search = { ...rest, words: text, sinceMs, untilMs, ...parsePaging(rest) };
-      const namesOf = certificateNames.bind(undefined, server.reader, server.authorities);
-      return found(findAudit(server.reader, search, namesOf));
+      return found(findAudit(server.reader, search, server.certificateNames));
     },
   }),
   route({

@@ -79,8 +79,9 @@ function followUps(certificate: CertificateDetails, viewer: Viewer, others?: Sam
 function revokedNotice(certificate: CertificateDetails, viewer: Viewer, others?: SameHolder) {
   const { serial, revokedMs, revokedBy, reason } = certificate;
   if (revokedMs === null) return undefined;
-  const link = html` <a href="${UI}/audit?text=${encodeURIComponent(`"serial":"${serial}"`)}">See its audit entries</a>.`;
-  return html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}${revokedBy && ` by ${revokedBy}`}. Reason: ${reason ?? 'unspecified'}.${may(viewer, 'GET /admin/audit') ? link : undefined}${renderHolderNotes(others)}</p>`;
+  const link = html`<a href="${UI}/audit?text=${encodeURIComponent(`"serial":"${serial}"`)}">See its audit entries</a>.`;
+  return html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}${revokedBy && ` by ${revokedBy}`}. Reason: ${reason ?? 'unspecified'}.
+${may(viewer, 'GET /admin/audit') ? link : undefined}${renderHolderNotes(others)}</p>`;
 }
 
 function coverageNotice(gap: string): Html {
