@@ -117,6 +117,15 @@ test('external account binding is mentioned only if it is required', () => {
   assert.not.match(htmlStartPage(subject()).body as string, /KEY_ID/);
 });
 
+test('the text explains every placeholder of the commands', () => {
+  const body = htmlStartPage(subject('[server]\nexternal_account_required = true\n'))
+    .body as string;
+  const commands = body.slice(body.indexOf('2. Get a certificate')).match(/<pre.*?<\/pre>/gs)!;
+  const placeholders = new Set(commands.join('\n').match(/(?<= )[A-Z_]{3,}(?=[ <]|$)/gm));
+  assert.equal([...placeholders].sort(), ['EMAIL', 'KEY', 'KEY_ID', 'NAME']);
+  for (const placeholder of placeholders) assert.match(body, `<code>${placeholder}</code>`);
+});
+
 test('a non-browser client gets plain text and a pointer to the directory', () => {
   const answer = textStartPage(subject());
   assert.equal(

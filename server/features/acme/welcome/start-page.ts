@@ -161,7 +161,8 @@ function aboutClients(config: Config): Html {
   const credentials = html`a key ID (<code>${BLANKS.keyId}</code>) and an HMAC key (<code>${BLANKS.key}</code>)`;
   return html`<h2>2. Get a certificate</h2>
 <p>${intro}</p>
-<p>Replace <code>${NAME}</code> with your server’s hostname. The CA connects to it on port ${httpValidationPort} to verify that you control the name.</p>
+<p>Replace <code>${NAME}</code> with your server’s hostname, and any <code>${BLANKS.email}</code> with your email address.
+The CA connects to your server on port ${httpValidationPort} to verify that you control the name.</p>
 ${
   externalAccountRequired
     ? html`<p>This CA requires external account binding (EAB). Ask your CA administrator for ${credentials}.</p>`
