@@ -28,6 +28,21 @@ export function rawValuesOf(claims: Claims, claim: string): readonly Json[] {
   return claims.flatMap((source) => lookUp(source, claim)).flat();
 }
 
+/** Whether a claim was sent with any value, usable or not. */
+export function hasClaim(claims: Claims, claim: string): boolean {
+  return rawValuesOf(claims, claim).some((value) => value !== null && value !== '');
+}
+
+/** Why a claim has no value, although the issuer has one for it; otherwise undefined. */
+export function whyIgnored(claims: Claims, claim: string): string | undefined {
+  // A distributed claim (OpenID Connect Core §5.6.2), which Entra ID sends above 200 groups.
+  if (!hasClaim(claims, claim) && hasClaim(claims, `_claim_names.${claim}`))
+    return `there is only a link for "${claim}", as happens with too many groups`;
+  if (claim !== 'email' || !hasClaim(claims, claim)) return undefined;
+  if (hasClaim(claims.filter(hasVerifiedEmail), claim)) return undefined;
+  return `"email_verified" is ${hasClaim(claims, 'email_verified') ? 'not true' : 'missing'}`;
+}
+
 /** A dot separates the levels of a path, but can also be part of a name, such as a URL or a client ID. */
 function lookUp(parent: Json, path: string): readonly Json[] {
   if (!isJsonObject(parent)) return [];
@@ -38,6 +53,6 @@ function lookUp(parent: Json, path: string): readonly Json[] {
 }
 
 /** Some providers send the flag as a string. */
-export function hasVerifiedEmail({ email_verified: flag }: JsonObject): boolean {
+function hasVerifiedEmail({ email_verified: flag }: JsonObject): boolean {
   return flag === true || flag === 'true';
 }

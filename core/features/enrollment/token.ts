@@ -2,7 +2,7 @@
 // Invariant: a refusal names the claim or the check. Only `explainRefusal`, which is for operators,
 // gives the configured value. Never here: the signature, which the host has verified.
 
-import { hasVerifiedEmail, rawValuesOf, valuesOf } from '../../lib/claims.ts';
+import { rawValuesOf, valuesOf, whyIgnored } from '../../lib/claims.ts';
 import type { Json, JsonObject } from '../../lib/json.ts';
 import { type Identifier, identifierKey, sortIdentifiers } from '../../lib/names/identifier.ts';
 import type { Transaction } from '../acme/app.ts';
@@ -33,9 +33,9 @@ class ClaimProblem extends Problem {
   ) {
     const sent = rawValuesOf([claims], claim);
     const state = sent.length > 0 ? reason : 'is missing';
-    super('unauthorized', `the token's claim "${claim}" ${state}${causeOf(claims, claim)}`, {
-      status,
-    });
+    const cause = whyIgnored([claims], claim);
+    const detail = `the token's claim "${claim}" ${state}${cause ? `; ${cause}` : ''}`;
+    super('unauthorized', detail, { status });
     const wanted = listed(expected, 'or');
     this.values = `${wanted && `expected ${wanted}, `}got ${listed(sent, 'and') || 'none'}`;
   }
@@ -94,17 +94,6 @@ export function namesFor(
 export function explainRefusal(error: Problem, { sub }: JsonObject): string {
   const values = error instanceof ClaimProblem ? ` (${error.values})` : '';
   return `${error.message}${values}${typeof sub === 'string' ? `; subject: ${sub}` : ''}`;
-}
-
-/** Why a claim does not count, although the issuer has a value for it; otherwise empty. */
-function causeOf(claims: JsonObject, claim: string): string {
-  const isSent = (name: string) => rawValuesOf([claims], name).length > 0;
-  // A distributed claim (OpenID Connect Core §5.6.2), which Entra ID sends above 200 groups.
-  if (!isSent(claim) && isSent(`_claim_names.${claim}`)) {
-    return ', because the issuer sent only a link, as it does for too many groups';
-  }
-  if (claim !== 'email' || !isSent(claim) || hasVerifiedEmail(claims)) return '';
-  return `, but "email_verified" is ${isSent('email_verified') ? 'not true' : 'missing'}`;
 }
 
 /** A person can be in hundreds of groups, which would push the subject out of an audit entry. */

@@ -40,8 +40,8 @@ test('a denial names its cause, and the claims that the provider sent', () => {
 
 test('an email address counts only if the same source marks it as verified', () => {
   for (const flag of [false, 'false'])
-    assert.match(outcome('email', { email: EMAIL, email_verified: flag }), 'not verified');
-  assert.match(outcome('email', { email: EMAIL }), 'without the claim "email_verified"');
+    assert.match(outcome('email', { email: EMAIL, email_verified: flag }), 'is not true');
+  assert.match(outcome('email', { email: EMAIL }), '"email_verified" is missing');
   const other = { email: 'other@example.com', email_verified: true };
   assert.match(outcome('email', { email: EMAIL }, other), 'no value');
   assert.is(outcome('email', { email: EMAIL, email_verified: true }), 'administrator');

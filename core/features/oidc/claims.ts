@@ -2,7 +2,7 @@
 // Invariant: there is no default role, values match exactly, and an unverified email address is
 // never used.
 
-import { type Claims, rawValuesOf, valuesOf } from '../../lib/claims.ts';
+import { type Claims, hasClaim, valuesOf, whyIgnored } from '../../lib/claims.ts';
 import { isJsonObject, type JsonObject } from '../../lib/json.ts';
 import { mayAct, ROLES, type Role } from '../../lib/role.ts';
 import { type Refusal, refusal } from '../../runtime/result.ts';
@@ -52,29 +52,15 @@ function explainDenial(
       'if they should have access, check role_claim and [oidc.roles]',
     ];
   }
-  const isSent = (name: string): boolean => {
-    return rawValuesOf(claims, name).some((value) => value !== null && value !== '');
-  };
-  if (claim === 'email' && isSent('email') && !isSent('email_verified')) {
-    return [
-      'an email address gives no role without the claim "email_verified"',
-      'set role_claim in [oidc] to another claim, such as "groups" or "roles"',
-    ];
+  const cause = whyIgnored(claims, claim);
+  if (cause !== undefined) {
+    const fix =
+      claim === 'email'
+        ? 'have the provider verify the address, or set role_claim in [oidc] to another claim'
+        : 'have the provider send only the groups that are assigned to this application';
+    return [cause, fix];
   }
-  if (claim === 'email' && isSent('email')) {
-    return [
-      'it has not verified the email address',
-      'verify the address at the provider, or use another role_claim in [oidc]',
-    ];
-  }
-  // A distributed claim (OpenID Connect Core §5.6.2), which Entra ID sends above 200 groups.
-  if (isSent(`_claim_names.${claim}`)) {
-    return [
-      `only a link in place of the "${claim}" claim, as it does for too many groups`,
-      'have the provider send only the groups that are assigned to this application',
-    ];
-  }
-  if (isSent(claim)) {
+  if (hasClaim(claims, claim)) {
     return [
       `the "${claim}" claim is not a string or a list of strings`,
       'set role_claim in [oidc] to the full name of a list, such as "realm_access.roles"',
