@@ -147,6 +147,10 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
     workloadOf(account.record) !== undefined ||
     (application.for === 'manual' && isForIdentities(identifiers, profileNamed(policy, profile)));
   const applicant = { policy, ca, account: account.record, profile };
+  // Without the email challenge, only a profile's pattern admits an address.
+  const address = policy.mail ? undefined : identifiers.find(({ type }) => type === 'email');
+  const unlisted = application.for === 'manual' && address && patternError(applicant, address);
+  if (unlisted && !hasIdentities) return { problem: 'invalidProfile', ...unlisted };
   const denial = (hasIdentities ? identityDenial : nameDenial)(applicant, identifiers);
   if (denial !== undefined) return denial;
   const imposed = imposedProfile(policy, account.record, account.eabKey, profile);

@@ -104,9 +104,14 @@ test('an email pattern lets operators certify an address, but not for S/MIME', (
   assert.is(outcome(rig, 'staff', 'email:j@a.test'), 'issued');
   assert.match(outcome(rig, 'staff', 'email:j@b.test'), /does not allow the email address/);
   assert.match(outcome(rig, 'staff', 'email:j@a.test', 'dns:a.test'), /does not allow the DNS/);
-  for (const profile of ['mail', 'open', undefined]) {
-    assert.match(outcome(rig, profile, 'email:j@a.test'), /"email" is not supported/);
-  }
+  assert.match(outcome(rig, 'mail', 'email:j@a.test'), /"email" is not supported/);
+  assert.match(outcome(rig, 'open', 'email:j@a.test'), /"open" does not allow the email address/);
+});
+
+test('the refusal of an address without a profile names the option', () => {
+  const { body } = issue(rigWith(), undefined, ['email:j@a.test']);
+  assert.match(String(body['error']), /email address "j@a.test" requires a profile$/);
+  assert.match(String(body['fix']), '--profile');
 });
 
 test('an email pattern gives ACME clients no address', () => {

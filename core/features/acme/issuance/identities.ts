@@ -53,7 +53,7 @@ export function combinationError(names: readonly Identifier[]): string | undefin
 export function patternError({ policy, profile }: Applicant, name: Identifier) {
   const { allowedIdentifiers: patterns = [], terms } = profileNamed(policy, profile) ?? {};
   const shown = `${NAME_TYPES[name.type].label} "${name.value}"`;
-  const fix = `choose a profile with a matching "${name.type}:" pattern in allowed_identifiers`;
+  const fix = `choose a profile with a matching "${name.type}:" pattern in allowed_identifiers (CLI: --profile)`;
   if (profile === undefined) return { detail: `the ${shown} requires a profile`, fix };
   if (!matchesPattern(patterns, name)) {
     const mayBeCommonName = !IDENTITY_TYPES.includes(name.type) && hasPatternFor(patterns, 'cn');

@@ -91,7 +91,7 @@ test('the name policy applies, with the overrides for the account "manual"', () 
   denied(issue(rig, { identifiers: [dns('ca.test')] }), /name policy/);
   denied(issue(rig, { identifiers: [dns('UPPER.test')] }), /must be written as/);
   denied(issue(rig, { identifiers: [] }), /no identifiers/);
-  denied(issue(rig, { identifiers: [{ type: 'email', value: 'a@a.test' }] }), /not supported/);
+  denied(issue(rig, { identifiers: [{ type: 'email', value: 'a@a.test' }] }), /a profile/);
   denied(issue(rig, {}, 'ca-key'), /CA's keys/);
   assert.not.ok(rig.effects.some(({ kind }) => kind === 'issue'));
   assert.is(rig.logs.filter(({ event }) => event === 'issuance-denied').length, 6);
