@@ -51,9 +51,10 @@ export function createChannels(config: NoticesConfig, tlsFor: TlsFor): readonly 
   ];
 }
 
-/** What `akamu notify test` sends through. */
+/** What `akamu notify test` sends through. Reminders need no `mail_to`, so it may mail the sender. */
 export function testedChannels({ notices, server }: Config, tlsFor: TlsFor): readonly Channel[] {
-  const channels = createChannels(notices, tlsFor);
+  const mailTo = notices.mailFrom && !notices.mailTo.length ? [notices.mailFrom] : notices.mailTo;
+  const channels = createChannels({ ...notices, mailTo }, tlsFor);
   if (server.auditSyslog === undefined) return channels;
   return [...channels, syslogChannel(server.auditSyslog, tlsFor('syslog'))];
 }

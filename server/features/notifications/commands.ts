@@ -10,6 +10,7 @@ export const NOTIFICATION_COMMANDS: readonly Command[] = [
     details: [
       'The running server sends it by webhook, by email and to audit_syslog. Shows the outcome ' +
         'for each, and exits with 1 if any delivery failed or no channel is configured.',
+      'Without mail_to, the email goes to mail_from.',
     ],
     options: [...SERVER_OPTIONS, JSON_OPTION],
     run: lazy(async () => (await import('./cli.ts')).testNotifications),
