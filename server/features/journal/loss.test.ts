@@ -162,4 +162,17 @@ test('peers hear of a loss only once it is accepted, and of no period while the 
   assert.equal((await tracker.peerReport('stopped')).periods, []);
 });
 
+test('a search of a node without losses reads them once', async () => {
+  const { tracker } = await trackerOf({});
+  const current = tracker.current.bind(tracker);
+  let reads = 0;
+  tracker.current = () => {
+    reads++;
+    return current();
+  };
+  const node = { command: async () => ({ ok: true, value: { periods: [] } }) };
+  assert.equal(await tracker.periods(node as never), []);
+  assert.is(reads, 1);
+});
+
 test.run();
