@@ -351,16 +351,18 @@ function reminderWarnings(
     const fix = 'remove remind_days, or set client_secret and an "email:" name';
     return blocking(path, 'reminders need a login that certifies an email address', fix);
   }
-  if (config.notices.smtpUrl === undefined || config.notices.mailFrom === undefined)
-    return blocking(
-      path,
-      'reminders need a mail server',
-      'set smtp_url and mail_from in [notices]',
-    );
+  if (!hasMailServer(config)) {
+    const fix = 'set smtp_url and mail_from in [notices]';
+    return blocking(path, 'reminders need a mail server', fix);
+  }
   if (2 * remindDays * DAY_MS <= lifetimeSecs(config, profileOf(config, name).profile) * 1000)
     return [];
   const fix = "lower it, or raise the profile's validity_days";
   return blocking(path, "remind_days is more than half of a certificate's lifetime", fix);
+}
+
+export function hasMailServer({ notices }: Config): boolean {
+  return notices.smtpUrl !== undefined && notices.mailFrom !== undefined;
 }
 
 function blocking(path: Path, message: string, fix: string): readonly Violation[] {

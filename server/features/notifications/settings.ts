@@ -3,7 +3,7 @@
 import type { Config, Settings } from '../../config/config.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
 import { required, type Violation, violation } from '../../config/violation.ts';
-import { isForPeople } from '../enrollment/settings.ts';
+import { hasMailServer, isForPeople } from '../enrollment/settings.ts';
 
 const WEBHOOK_FORMATS = ['generic', 'slack', 'discord', 'teams', 'alertmanager'] as const;
 export type WebhookFormat = (typeof WEBHOOK_FORMATS)[number];
@@ -101,9 +101,9 @@ export const settings: Settings = {
 };
 
 /** `remind_days` by profile, wherever reminders can be sent. */
-export function reminderDays({ tokens, notices }: Config): readonly (readonly [string, number])[] {
-  if (notices.smtpUrl === undefined || notices.mailFrom === undefined) return [];
-  return [...tokens].flatMap(([name, section]) => {
+export function reminderDays(config: Config): readonly (readonly [string, number])[] {
+  if (!hasMailServer(config)) return [];
+  return [...config.tokens].flatMap(([name, section]) => {
     return isForPeople(section) && section.remindDays ? [[name, section.remindDays] as const] : [];
   });
 }

@@ -46,13 +46,15 @@ export async function findHolder(
 }
 
 /** The accounts that the subject of a token or a login has, or would get, in its issuer's sections. */
-export function subjectAccounts({ tokens }: Config, certificate: StoredRecord) {
+export function subjectAccounts(config: Config, certificate: StoredRecord) {
   const workload = workloadOf(certificate);
   if (workload === undefined) return {};
-  const sections = [...tokens].filter(([, { issuer }]) => issuer === workload.issuer);
-  return {
-    accounts: sections.map(([profile]) => workloadAccountId({ sha256 }, { ...workload, profile })),
-  };
+  const accountIn = (profile: string) => workloadAccountId({ sha256 }, { ...workload, profile });
+  return { accounts: profilesOf(config, workload.issuer).map(accountIn) };
+}
+
+function profilesOf({ tokens }: Config, issuer: string): string[] {
+  return [...tokens].flatMap(([profile, section]) => (section.issuer === issuer ? [profile] : []));
 }
 
 /** Empty unless the account has enrolled. */
@@ -61,8 +63,7 @@ export async function findEnrolled(reader: Reader, config: Config, id: string): 
   if (account === undefined || enrollmentOf(account) === undefined) return {};
   const workload = workloadOf(account);
   if (workload !== undefined) {
-    const sections = [...config.tokens].filter(([, { issuer }]) => issuer === workload.issuer);
-    const profiles = sections.map(([profile]) => profile);
+    const profiles = profilesOf(config, workload.issuer);
     const isActive = ACCOUNT.read(account, 'status') === 'valid';
     const canEnroll = isActive && profiles.includes(workload.profile);
     const access = { ...workload, account: id, isActive, canEnroll, profiles };
