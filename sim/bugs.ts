@@ -25,7 +25,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(
     },
     'lossy-restart': {
       title: 'A restart deletes certificates',
-      hint: 'Order a certificate, then crash and restart a node.',
+      hint: 'Order a certificate. Once a node has it, crash and restart that node.',
       build: onStep((step, { machine }) => (now, input) => {
         if (input.kind !== 'boot') return step(now, input);
         const forget = [...machine.disk.records()].filter(({ kind }) => kind === 'certificate');
@@ -34,7 +34,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(
     },
     'skipped-merge': {
       title: 'Concurrent revocations are not merged',
-      hint: 'Revoke the same certificate on both sides of a partition, then heal it.',
+      hint: 'Order a certificate. Once every node has it, revoke it on both sides of a partition, then heal the network.',
       build: onDeltaReceived((delta, { machine: { disk } }) => {
         return editRecords(delta, (record) =>
           isRevoked(disk.get(record.kind, record.id)) ? undefined : record,

@@ -13,6 +13,7 @@ import type {
   MessageDecision,
   RestoreDecision,
 } from './plan/plan.ts';
+import { faultName } from './plan/text.ts';
 import type { Simulation } from './simulation.ts';
 import { Disk, type DiskImage, damaged, poisoned } from './world/disk.ts';
 import type { Machine } from './world/machine.ts';
@@ -20,6 +21,7 @@ import { changesOf, keysOn } from './world/node-keys.ts';
 import type { DiskExchange } from './world/observation.ts';
 import { Rebuilds } from './world/rebuilds.ts';
 
+const EXCHANGES = { restored: 'restore', emptied: 'empty', damaged: 'damage', cloned: 'clone' };
 /** If a crash's boundary is not reached within this time, the crash happens between events. */
 const BOUNDARY_TIMEOUT_US = 2_000_000;
 
@@ -109,7 +111,7 @@ export class Faults {
   #endClone(machine: Machine): void {
     const own = machine.ownId;
     if (machine.id === own) return;
-    machine.crash();
+    machine.crash('restart');
     machine.id = own;
     machine.sidecar = this.#ownSidecars.get(machine);
   }
@@ -230,12 +232,15 @@ export class Faults {
     }
   }
 
-  #crash({ node, boundary, unsynced = false, downUs, rollback = false }: CrashDecision): void {
+  #crash(
+    { node, boundary, unsynced = false, downUs, rollback = false }: CrashDecision,
+    cause?: string,
+  ): void {
     const machine = this.#world.nodes[node]!;
     machine.isRolledBack = rollback;
     if (!machine.isUp) return;
     const { boot } = machine;
-    machine.armCrash({ boundary, unsynced, downUs });
+    machine.armCrash({ boundary, unsynced, downUs, cause });
     this.#world.schedule(this.#world.nowUs + BOUNDARY_TIMEOUT_US, () => {
       const isDue = this.#world.phase === 'safety' && machine.boot === boot && machine.isUp;
       if (isDue) machine.crash();
@@ -257,7 +262,7 @@ export class Faults {
       return;
     }
     machine.onDeath = destroy;
-    this.#crash({ ...decision, kind: 'crash', downUs: 0 });
+    this.#crash({ ...decision, kind: 'crash', downUs: 0 }, faultName('destroy'));
   }
 
   #restoreSecret(machine: Machine, backup: Backup): void {
@@ -268,7 +273,7 @@ export class Faults {
 
   /** Stops the machine, swaps its disk and schedules a restart. */
   #exchange(machine: Machine, disk: Disk, how: DiskExchange, ofUs: number, downUs: number): void {
-    machine.crash();
+    machine.crash(faultName(EXCHANGES[how]));
     machine.replaceDisk(disk, how, ofUs);
     if (this.#world.options.rebuilds === 1)
       this.#rebuilds.exchanged(machine, how, ofUs, this.#world.nowUs);

@@ -192,7 +192,7 @@ export class Simulation implements World, Environment {
     this.#retired.add(node);
     const machine = this.nodes[node]!;
     machine.mayRun = false;
-    if (!keepsRunning) machine.crash();
+    if (!keepsRunning) machine.crash('removal');
     this.mark(mark, node);
   }
 

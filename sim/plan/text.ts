@@ -21,6 +21,23 @@ const UNITS: readonly (readonly [name: string, us: number])[] = [
   ['us', 1],
 ];
 
+/** What reports and pages call a kind of fault, where that differs from traces and scenario files. */
+const FAULT_NAMES: { readonly [kind: string]: string } = {
+  destroy: 'destroyed machine',
+  clock: 'clock fault',
+  disk: 'disk fault',
+  empty: 'disk wipe',
+  damage: 'lost record',
+  link: 'bad link',
+  message: 'message fault',
+  stop: 'exit',
+  remove: 'removal',
+};
+
+export function faultName(kind: string): string {
+  return FAULT_NAMES[kind] ?? kind;
+}
+
 /** Formats whole microseconds exactly, as in `1h30m`, `250ms` or `-1d`. */
 export function durationText(us: number): string {
   if (us === 0) return '0s';

@@ -43,6 +43,8 @@ export class Activity {
   /** The latest delivery, drop or logged event, and how many there have been. */
   latest: Observation | undefined;
   changes = 0;
+  /** How many orders their clients have completed or given up. */
+  endedOrders = 0;
   readonly #delayUs: number;
   readonly #down = new Set<number>();
   /** Both sides of a partition can revoke one certificate. */
@@ -91,7 +93,8 @@ export class Activity {
         const crash = this.crashes.get(seen.node);
         if (crash !== undefined) crash.downSinceUs = seen.atUs;
         this.#down.add(seen.node);
-        this.#note(seen, 'bad', `n${seen.node} crashed`);
+        const cause = seen.kind === 'crash' && seen.cause;
+        this.#note(seen, 'bad', `n${seen.node} ${cause ? `stopped (${cause})` : 'crashed'}`);
         return;
       }
       case 'fault':
@@ -101,6 +104,7 @@ export class Activity {
         for (const { records } of seen.changes) for (const one of records) this.#stored(seen, one);
         return;
       case 'note': {
+        if (/^certificate \d+: /.test(seen.text)) this.endedOrders++;
         const [, why] = /^certificate \d+: (?:refused|lost), (.*)/.exec(seen.text) ?? [];
         if (why !== undefined) this.#note(seen, 'bad', `An order failed: ${why}`);
         return;

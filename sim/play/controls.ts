@@ -128,7 +128,7 @@ export function skewUs({ nowUs }: Playground, machine: Machine): number {
   return Math.round(((machine.now().wallMs - EPOCH_MS) * MS - nowUs) / SECOND) * SECOND + 0;
 }
 
-export function countOrders(decisions: Playground['plan']['decisions']): number {
+function countOrders(decisions: Playground['plan']['decisions']): number {
   return decisions.filter((one) => one.kind === 'client' && one.operation === 'connect').length;
 }
 

@@ -34,12 +34,22 @@ export function renderPage(data: PageData, { imports, entry }: Bundle): string {
 <body>
 ${BODY}
 <script type="application/json" id="data">${embed(data)}</script>
+<script>${START_CHECK}</script>
 <script type="importmap">${embed({ imports })}</script>
 <script type="module">import ${embed(entry)};</script>
 </body>
 </html>
 `;
 }
+
+/** In syntax that any browser accepts. Modules have run, or failed, before the page has loaded. */
+const START_CHECK = `addEventListener('load', function () {
+  if (document.getElementById('nodes').firstChild) return;
+  var error = document.getElementById('error');
+  error.textContent = 'The playground could not start. It needs recent JavaScript features, so update your browser.';
+  error.hidden = false;
+  document.querySelector('main').style.display = 'none';
+});`;
 
 const BODY = `<header>
   <div><h1>Akamu playground</h1>

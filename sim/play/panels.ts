@@ -4,14 +4,16 @@
 import { pluralize } from '../../core/lib/time.ts';
 import { BUGS } from '../bugs.ts';
 import { TRACERS } from '../features.ts';
+import { SECOND } from '../lib/clock.ts';
 import { endpointName } from '../plan/plan.ts';
 import { type Diagnosis, symptomOf } from '../trace/diagnosis.ts';
 import { escapeHtml } from '../trace/html.ts';
 import { contentText } from '../trace/line.ts';
 import { countRecords } from './activity.ts';
-import { countOrders } from './controls.ts';
+import { skewUs, startedMachines } from './controls.ts';
 import { button, clockText, type View } from './markup.ts';
 import type { Outcome } from './playground.ts';
+import { certificatesOf } from './stage.ts';
 
 /** Readable names for the wire's message kinds. */
 const MESSAGES: { readonly [kind: string]: string } = {
@@ -47,20 +49,34 @@ export function renderHint({ play }: View): string {
   if (play.isOver) return 'The run has reached its time limit. <b>Finish</b> or start over.';
   if (plan.bug !== undefined)
     return `<b>Make a checker catch the bug.</b> ${BUGS.get(plan.bug)!.hint}`;
+  const machines = startedMachines(play);
+  const skews = machines.map((machine) => skewUs(play, machine));
+  if (Math.max(...skews) - Math.min(...skews) > plan.options.clockToleranceSecs * SECOND) {
+    return 'Nodes reject gossip from a peer whose clock is this far off. Select that node and <b>reset</b> its clock.';
+  }
+  const down = machines.filter(({ isUp, index }) => !isUp || activity.crashes.has(index));
+  if (down.length === machines.length && activity.crashes.size > 0)
+    return 'Every node is down. Select one and <b>restart</b> it.';
   if (activity.partitions.size > 0) {
-    return 'Both sides keep issuing. Select a node on each side and order, then <b>heal</b> the network.';
+    return 'Each side can issue on its own. Select a node on each side and order, then <b>heal</b> the network.';
   }
   if (activity.crashes.size > 0) {
-    return 'The other nodes carry on. Order at one of them, then <b>restart</b> the crashed node.';
+    return 'The other nodes carry on. Any order at the crashed node waits until you <b>restart</b> it.';
   }
-  if (countOrders(past) === 0)
-    return '<b>Order a certificate</b> and watch it spread to every node.';
+  if (down.length > 0) return `n${down[0]!.index} is down, and will start again by itself.`;
   if (activity.certificates.size === 0) {
-    return 'The client registers, passes a challenge and finalizes its order. This takes a few seconds.';
+    const orders = past.filter((one) => one.kind === 'client' && one.operation === 'certificate');
+    return orders.length > activity.endedOrders
+      ? 'The client registers, passes a challenge and finalizes its order. It retries after a fault.'
+      : '<b>Order a certificate</b> and watch it spread to every node.';
   }
-  if (!has('partition')) return 'Gossip copies it to every node. Now <b>partition</b> the network.';
+  const holdings = new Set(machines.map((one) => JSON.stringify(certificatesOf(play, one))));
+  if (holdings.size > 1)
+    return 'The nodes’ certificates differ until gossip copies them. After a fault, that waits for a back-off.';
+  if (!has('partition'))
+    return 'Every node has the same certificates. Now <b>partition</b> the network.';
   if (!has('crash'))
-    return 'The sides merge once their back-off ends. Next, select a node and <b>crash</b> it.';
+    return 'The nodes have the same certificates. Next, select one and <b>crash</b> it.';
   return '<b>Finish</b> to get the verdict and a scenario file that replays this run.';
 }
 

@@ -230,6 +230,41 @@ for (const bug of BUGS.keys()) {
   });
 }
 
+test('the hint follows the state of the clocks, the nodes and the certificates', () => {
+  const play = start();
+  const hintAfter = (name: ControlName, node: number, secs: number, argument = ''): string => {
+    use(play, name, node, argument);
+    wait(play, secs);
+    return panels.renderHint({ play, selected: 0, isPaused: false });
+  };
+  wait(play, 2);
+  assert.match(hintAfter('skew', 2, 1, '1'), 'watch it spread', 'an hour must be tolerated');
+  assert.match(hintAfter('order', 0, 1), 'The client registers');
+  assert.match(hintAfter('wipe', 0, 1), 'n0 is down');
+  assert.match(panels.renderLog({ play, selected: 0, isPaused: false }), 'n0 stopped (disk wipe)');
+  assert.match(hintAfter('skew', 2, 30, '240'), 'reject gossip');
+  assert.equal(holdings(play), [[1], [1], []]);
+  assert.match(hintAfter('reset-clock', 2, 0), 'certificates differ');
+  assert.match(hintAfter('reset-clock', 2, 90), 'Every node has the same certificates');
+  assert.match(hintAfter('crash', 0, 3), 'The other nodes carry on');
+  hintAfter('crash', 1, 3);
+  assert.match(hintAfter('crash', 2, 3), 'Every node is down');
+});
+
+test('the hint shows no order in progress once its client has given up', () => {
+  const play = start();
+  wait(play, 2);
+  use(play, 'order', 0);
+  wait(play, 1);
+  use(play, 'crash', 0);
+  wait(play, 600);
+  use(play, 'restart', 0);
+  wait(play, 1);
+  const view = { play, selected: 0, isPaused: false };
+  assert.match(panels.renderLog(view), 'An order failed');
+  assert.match(panels.renderHint(view), '<b>Order a certificate</b>');
+});
+
 test('a link that is damaged, names an unknown bug or has other options is rejected', () => {
   const { plan } = start();
   const read = (other: Plan) => String(readLink(writeLink({ plan: other, nowUs: 0 }), plan));

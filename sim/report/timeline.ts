@@ -4,6 +4,7 @@
 // Invariant: only the drawing depends on the cells. Every figure comes from the run itself.
 
 import { type Decision, endUs, type Fault } from '../plan/plan.ts';
+import { faultName } from '../plan/text.ts';
 import type { Series } from '../trace/diagram.ts';
 import type { Observation } from '../world/observation.ts';
 import { countText, LABEL_WIDTH, listRow, numberText, row, TEXT_WIDTH } from './layout.ts';
@@ -11,25 +12,25 @@ import { type LaterPhase, TimeAxis } from './time-axis.ts';
 
 type Kind = Fault['kind'] | 'stop' | 'remove' | 'upgrade';
 
-const KINDS: { readonly [K in Kind]: readonly [symbol: string, one: string, many?: string] } = {
-  crash: ['X', 'crash', 'crashes'],
-  stop: ['x', 'exit'],
-  destroy: ['T', 'destroyed machine'],
-  pause: ['Z', 'pause'],
-  clock: ['C', 'clock fault'],
-  disk: ['D', 'disk fault'],
-  restore: ['R', 'restore'],
-  empty: ['E', 'disk wipe'],
-  damage: ['d', 'lost record'],
-  clone: ['K', 'clone'],
-  reload: ['c', 'reload'],
-  upgrade: ['U', 'upgrade'],
-  join: ['J', 'join'],
-  remove: ['Q', 'removal'],
-  return: ['B', 'return'],
-  partition: ['P', 'partition'],
-  link: ['L', 'bad link'],
-  message: ['M', 'message fault'],
+const SYMBOLS: { readonly [K in Kind]: string } = {
+  crash: 'X',
+  stop: 'x',
+  destroy: 'T',
+  pause: 'Z',
+  clock: 'C',
+  disk: 'D',
+  restore: 'R',
+  empty: 'E',
+  damage: 'd',
+  clone: 'K',
+  reload: 'c',
+  upgrade: 'U',
+  join: 'J',
+  remove: 'Q',
+  return: 'B',
+  partition: 'P',
+  link: 'L',
+  message: 'M',
 };
 
 const UP = '.';
@@ -134,7 +135,7 @@ export class Timeline {
   }
 
   #fault(decision: Decision, atUs: number): void {
-    if (!Object.hasOwn(KINDS, decision.kind) || decision.kind === 'join') return;
+    if (!Object.hasOwn(SYMBOLS, decision.kind) || decision.kind === 'join') return;
     const lane = 'node' in decision ? decision.node : NETWORK;
     const needsProcess = decision.kind === 'crash' || decision.kind === 'pause';
     if (needsProcess && this.#latest[lane]!.toUs > atUs) return;
@@ -172,7 +173,7 @@ export class Timeline {
     // These change the shape of the cluster, so they are drawn over the rest.
     const onTop = kinds.filter(([kind]) => kind === 'partition' || kind === 'join');
     for (const [kind, points] of [...kinds, ...onTop]) {
-      for (const { lane, atUs } of points) if (has(lane)) cells[axis.cellOf(atUs)] = KINDS[kind][0];
+      for (const { lane, atUs } of points) if (has(lane)) cells[axis.cellOf(atUs)] = SYMBOLS[kind];
     }
     const failed = failure?.nodes.length === 0 ? [NETWORK] : failure?.nodes;
     if (failed?.some(has)) cells[axis.cellOf(failure!.atUs)] = FAILED;
@@ -192,8 +193,8 @@ export class Timeline {
 
   #legend(hasFailure: boolean): readonly string[] {
     const counts = this.#commonestFirst().map(([kind, { length }]) => {
-      const [symbol, one, many] = KINDS[kind];
-      return `${symbol} ${countText(length, one, many)}`;
+      const many = kind === 'crash' ? 'crashes' : undefined;
+      return `${SYMBOLS[kind]} ${countText(length, faultName(kind), many)}`;
     });
     const states = this.#states()
       .filter(([, , spans]) => spans.length > 0)

@@ -41,10 +41,12 @@ import type { Cryptography, Input, Policy, Release } from './types.ts';
 import type { NodeView } from './world.ts';
 
 /** A crash that waits for its boundary. */
-export type ArmedCrash = Required<Pick<CrashDecision, 'boundary' | 'unsynced' | 'downUs'>>;
+export type ArmedCrash = Required<Pick<CrashDecision, 'boundary' | 'unsynced' | 'downUs'>> & {
+  readonly cause: string | undefined;
+};
 
 type Death =
-  | { readonly kind: 'crash'; readonly point: CrashPoint }
+  | { readonly kind: 'crash'; readonly point: CrashPoint; readonly cause: string | undefined }
   | { readonly kind: 'stop'; readonly reason: string };
 
 /** The parts that a mutant may replace. */
@@ -228,8 +230,8 @@ export class Machine implements NodeView, Platform {
     this.#running.host.submit({ kind: 'boot' });
   }
 
-  crash(): void {
-    if (this.isUp) this.#die({ kind: 'crash', point: { at: 'idle' } });
+  crash(cause: string | undefined = this.#armed?.cause): void {
+    if (this.isUp) this.#die({ kind: 'crash', point: { at: 'idle' }, cause });
   }
 
   /** Crashes the process at the nth boundary from now. */
@@ -240,7 +242,7 @@ export class Machine implements NodeView, Platform {
 
   /** Restarts on the same disk with the current code, and turns on every feature at once. */
   upgrade(policy: Policy): void {
-    this.crash();
+    this.crash('upgrade');
     this.release = undefined;
     this.policy = policy;
     this.#env.mark('a node was upgraded', this.index);
@@ -306,7 +308,7 @@ export class Machine implements NodeView, Platform {
     const all = Array.from({ length: nodes }, (_, index) => index);
     if (!this.isDuplicate || all.filter((index) => env.idOf(index) === this.id).length > 1) return;
     const mayLackPeers = older + joins + rebuilds + secretsPerHour + permanentFault > 0;
-    if (mayLackPeers || all.some((index) => env.isRetired(index))) this.crash();
+    if (mayLackPeers || all.some((index) => env.isRetired(index))) this.crash('restart');
   }
 
   receive(message: Message): void {
@@ -324,7 +326,7 @@ export class Machine implements NodeView, Platform {
     if (this.#armed === undefined) return;
     const isSafe = point.at === 'effect' && this.#running!.host.executor.log.isClean();
     if (this.#armed.unsynced && isSafe) return;
-    if (this.#boundariesLeft-- <= 0) this.#die({ kind: 'crash', point });
+    if (this.#boundariesLeft-- <= 0) this.#die({ kind: 'crash', point, cause: this.#armed.cause });
   }
 
   /** A disk failure is a fault that the node must survive. Any other error is a bug. */

@@ -77,6 +77,8 @@ export type Observation =
   | (AtNode & {
       readonly kind: 'crash';
       readonly point: CrashPoint;
+      /** What ended the process, such as an upgrade, unless it was a planned crash. Not hashed. */
+      readonly cause?: string | undefined;
       readonly lost: readonly Changes[];
     })
   | (AtNode & {

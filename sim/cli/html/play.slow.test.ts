@@ -142,6 +142,30 @@ suiteInChromium('the playground', (test, start) => {
     }
   });
 
+  test('a double click partitions the network once, and an old browser gets an explanation', async () => {
+    const page = join(tempDir(), 'play.html');
+    simulate('--play', page, '--nodes', '3');
+    const browser = await start();
+    try {
+      await browser.goTo(pathToFileURL(page).href);
+      const click = (detail: number): Promise<string> =>
+        browser.run(`
+          actions.children[1].dispatchEvent(new MouseEvent('click', { bubbles: true, detail: ${detail} }));
+          latest.innerText + actions.children[1].dataset.do`);
+      assert.equal([await click(1), await click(2), await click(3)], ['heal', 'heal', 'heal']);
+      await click(1);
+      await browser.until(`log.innerText.includes('healed')`);
+      assert.ok(await browser.run('error.hidden'));
+
+      const source = 'delete Map.prototype.getOrInsert; delete Map.prototype.getOrInsertComputed';
+      await browser.call('Page.addScriptToEvaluateOnNewDocument', { source });
+      await browser.call('Page.reload');
+      await browser.until(`!error.hidden && error.innerText.includes('update your browser')`);
+    } finally {
+      await browser.close();
+    }
+  });
+
   test('a planted bug turns the badge red, and so does opening the link to that run', async () => {
     const page = join(tempDir(), 'play.html');
     simulate('--play', page, '--seed', '7', '--nodes', '3', '--safety-secs', '3600');

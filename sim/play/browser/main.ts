@@ -35,6 +35,7 @@ const bug = element('bug') as HTMLSelectElement;
 let linkedUs = 0;
 const view = { play: start(), selected: 0, isPaused: isStill };
 const layout = new Map<number, Point>();
+let clicked: string | undefined;
 let lastFrameMs = 0;
 let lastPanelsMs = Number.NEGATIVE_INFINITY;
 
@@ -159,16 +160,18 @@ function download(text: string): void {
 const saving = setInterval(saveLink, LINK_MS);
 bug.addEventListener('change', () => perform('reset'));
 addEventListener('hashchange', restart);
-addEventListener('click', ({ target }) => {
+addEventListener('click', ({ target, detail: clicks }) => {
   const data = (target as Element).closest<HTMLElement>('[data-do]')?.dataset;
-  if (data !== undefined) perform(data['do']!, data['with']);
+  if (clicks <= 1) clicked = data?.['do'];
+  // The first click of a double click can turn a button into its opposite, as Partition into Heal.
+  if (data !== undefined && data['do'] === clicked) perform(clicked!, data['with']);
 });
 addEventListener('keydown', ({ key, ctrlKey, metaKey, altKey }) => {
   const name = KEYS[key.toLowerCase()];
   if (name !== undefined && !ctrlKey && !metaKey && !altKey) perform(name);
 });
 addEventListener('error', ({ message }) => {
-  showError(`The playground stopped: ${message}. Reload to start over.`);
+  showError(`The playground stopped: ${message}. Reload to start over, or update your browser.`);
   // Otherwise a reload would replay the run into the same error.
   clearInterval(saving);
   history.replaceState(null, '', '#');
