@@ -77,6 +77,21 @@ test('a node is down from its crash to its next start, or to the end', () => {
   ]);
 });
 
+test('only a planned crash is a crash, and faults have the names of the summary', () => {
+  const idle = { kind: 'crash', node: 0, point: { at: 'idle' }, lost: [] } as const;
+  const decision = { kind: 'empty', atUs: 3, node: 1, downUs: 5 } as const;
+  const { events, kinds, texts, bands } = diagramOf([
+    { ...idle, atUs: 1 },
+    { ...idle, atUs: 2, cause: 'upgrade' },
+    { kind: 'fault', atUs: 3, decision, isOver: false },
+  ]);
+  assert.equal(
+    events.kind.map((kind, row) => `${kinds[kind]}: ${texts[events.what[row]!]}`),
+    ['crash: between events', 'down: upgrade', 'fault: disk wipe'],
+  );
+  assert.equal([bands[0]!.kind, bands[0]!.label], ['disk wipe', 'disk wipe down for 5us']);
+});
+
 test('a client that the plan does not have gets a lane too', () => {
   const { lanes } = diagramOf([
     { kind: 'sent', atUs: 1, message: message(1, clientEndpoint(2), 0) },

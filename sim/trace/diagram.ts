@@ -6,7 +6,7 @@
 import type { Result } from '../check/verdict.ts';
 import { optionsText } from '../plan/options.ts';
 import { CLIENTS, type Decision, type Endpoint, endUs, type Plan } from '../plan/plan.ts';
-import { describeDecision } from '../plan/text.ts';
+import { describeDecision, faultName } from '../plan/text.ts';
 import type { Message } from '../world/message.ts';
 import type { Observation, ObservationKind } from '../world/observation.ts';
 import type { Diagnosis } from './diagnosis.ts';
@@ -78,7 +78,8 @@ export interface MessageColumns {
 }
 
 export interface Band {
-  readonly kind: Decision['kind'];
+  /** The fault's name, as in the summary. */
+  readonly kind: string;
   readonly lanes: readonly number[];
   /** Only in a partition: the lanes of its second side. The others are side A. */
   readonly sideB?: readonly number[];
@@ -105,7 +106,7 @@ const ALWAYS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
 export class DiagramBuilder {
   readonly #plan: Plan;
   readonly #tracers: readonly Tracer[];
-  readonly #kinds: ObservationKind[] = [];
+  readonly #kinds: string[] = [];
   readonly #texts = new Map<string, number>();
   readonly #events: EventColumns = {
     number: [],
@@ -213,7 +214,7 @@ export class DiagramBuilder {
       case 'stop':
         this.#downSince.set(seen.node, {
           atUs: seen.atUs,
-          why: describe(seen, this.#tracers).what,
+          why: this.#describe(seen).what,
         });
         break;
       case 'start':
@@ -232,14 +233,21 @@ export class DiagramBuilder {
   }
 
   #add(seen: Observation, number: number): void {
-    const { what, details } = describe(seen, this.#tracers);
+    const { kind, what, details } = this.#describe(seen);
     const events = this.#events;
     events.number.push(number);
     events.atUs.push(seen.atUs);
     events.lane.push(this.#laneOf(seen));
-    events.kind.push(this.#kind(seen.kind));
+    events.kind.push(this.#kind(kind));
     events.what.push(this.#text(what));
     events.details.push(this.#text(details));
+  }
+
+  /** As in the trace, but in the words of the summary, which counts only planned crashes. */
+  #describe(seen: Observation): { kind: string; what: string; details: string } {
+    const { what, details } = describe(seen, this.#tracers);
+    if (seen.kind === 'crash' && seen.cause) return { kind: 'down', what: seen.cause, details };
+    return { kind: seen.kind, what: seen.kind === 'fault' ? faultName(what) : what, details };
   }
 
   #send({ id, from, to, content }: Message, atUs: number, number: number): void {
@@ -291,12 +299,12 @@ export class DiagramBuilder {
             ? [decision.node]
             : [];
     this.#bands.push({
-      kind: decision.kind,
+      kind: faultName(decision.kind),
       lanes: lanes.map((end) => this.#laneOfEndpoint(end)),
       ...(decision.kind === 'partition' && { sideB: decision.to }),
       fromUs: atUs,
       toUs: Math.max(atUs, endUs(decision)),
-      label: `${what} ${details}`,
+      label: `${faultName(what)} ${details}`,
     });
   }
 
@@ -327,7 +335,7 @@ export class DiagramBuilder {
     return this.#plan.options.nodes + end - CLIENTS;
   }
 
-  #kind(kind: ObservationKind): number {
+  #kind(kind: string): number {
     const known = this.#kinds.indexOf(kind);
     return known >= 0 ? known : this.#kinds.push(kind) - 1;
   }

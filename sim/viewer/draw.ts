@@ -10,9 +10,12 @@ import { AXIS_PX, clockText, firstAt, GUTTER_PX, type Viewport } from './viewpor
 
 /** A lower row has no room for its lane's name. */
 const NAME_PX = 11;
+const LABEL_PX = 13;
+/** A lower row has no room for a fault's label below its events. */
+const LABELLED_ROW_PX = 34;
 /** With more messages in view, their names would only clutter it. */
 const MAX_LABELS = 40;
-const LOUD: ReadonlySet<string> = new Set(['crash', 'stop', 'start', 'disk', 'fault']);
+const LOUD: ReadonlySet<string> = new Set(['crash', 'stop', 'down', 'start', 'disk', 'fault']);
 /** Round intervals for the grid lines. */
 const STEPS_US: readonly number[] = [
   ...[1, 2, 5, 10, 20, 50, 100, 200, 500].flatMap((count) => [count, count * 1e3]),
@@ -34,10 +37,11 @@ export function drawPicture(
   pen.clip();
   drawPhases(pen, size, state, view, colours);
   drawGrid(pen, size, view, colours);
-  drawBands(pen, state, view, colours);
+  const labels = drawBands(pen, state, view, colours);
   drawLanes(pen, size, state, view, colours);
   drawMessages(pen, state, view, colours);
   drawEvents(pen, state, view, colours);
+  labelBands(pen, labels, view, colours);
   drawViolations(pen, size, state, view, colours);
   for (const item of state.hits.length > 400 ? [] : state.hits)
     ring(pen, state, view, item, colours('hit'), 2);
@@ -89,14 +93,21 @@ function tickUs(view: Viewport): number {
   );
 }
 
+interface BandLabel {
+  readonly lane: number;
+  readonly left: number;
+  readonly right: number;
+  readonly text: string;
+  readonly colour: string;
+}
+
+/** Returns the labels of the bands in view, which must be drawn over the messages. */
 function drawBands(
   pen: CanvasRenderingContext2D,
   { diagram, hidden }: State,
   view: Viewport,
   colours: Colours,
-): void {
-  pen.font = '11px system-ui';
-  pen.textAlign = 'left';
+): readonly BandLabel[] {
   pen.lineJoin = 'round';
   for (const { lane, fromUs, toUs } of diagram.outages) {
     const left = view.x(fromUs);
@@ -111,7 +122,7 @@ function drawBands(
       colours('crash'),
     );
   }
-  const taken = new Map<number, number>();
+  const labels: BandLabel[] = [];
   for (const band of diagram.bands) {
     if (hidden.has(band.kind) || band.kind === 'client') continue;
     const left = view.x(band.fromUs);
@@ -132,21 +143,35 @@ function drawBands(
       }
       pen.globalAlpha = 0.9;
       pen.fillRect(left, top, right - left, 3);
-      const from = Math.max(left, GUTTER_PX) + 4;
-      const isFree = from > (taken.get(lane) ?? 0);
-      const label = side === undefined ? band.label : `side ${side} of ${band.label}`;
-      const text = fitText(pen, label, right - from - 4);
-      if (isFree && text !== '') {
-        pen.globalAlpha = 1;
-        // An outline keeps the label legible on stripes.
-        pen.strokeStyle = colours('surface');
-        pen.lineWidth = 3;
-        pen.strokeText(text, from, top + 15);
-        pen.fillText(text, from, top + 15);
-        taken.set(lane, from + pen.measureText(text).width + 8);
-      }
       pen.globalAlpha = 1;
+      const text = side === undefined ? band.label : `side ${side} of ${band.label}`;
+      labels.push({ lane, left: Math.max(left, GUTTER_PX), right, text, colour });
     }
+  }
+  return labels;
+}
+
+/** Below the lane's events, on a plain background. A label starts after the previous one. */
+function labelBands(
+  pen: CanvasRenderingContext2D,
+  labels: readonly BandLabel[],
+  view: Viewport,
+  colours: Colours,
+): void {
+  pen.font = '11px system-ui';
+  pen.textAlign = 'left';
+  const taken = new Map<number, number>();
+  for (const { lane, left, right, text: whole, colour } of labels) {
+    const from = Math.max(left, taken.get(lane) ?? 0);
+    const text = fitText(pen, whole, Math.min(right, view.x(view.toUs)) - from - 6);
+    if (text === '' || view.rowPx(lane) < LABELLED_ROW_PX) continue;
+    const width = pen.measureText(text).width + 6;
+    const top = view.y(lane) + Math.max(10, view.rowPx(lane) * 0.42 - LABEL_PX);
+    pen.fillStyle = colours('surface');
+    pen.fillRect(from, top, width, LABEL_PX);
+    pen.fillStyle = colour;
+    pen.fillText(text, from + 3, top + 10);
+    taken.set(lane, from + width + 4);
   }
 }
 

@@ -290,12 +290,13 @@ function listenToSearch(): void {
   });
 }
 
+function recolour(): void {
+  colourCache.clear();
+  redraw();
+}
+
 function listenToTheme(): void {
   const dark = matchMedia('(prefers-color-scheme: dark)');
-  const recolour = (): void => {
-    colourCache.clear();
-    redraw();
-  };
   dark.addEventListener('change', recolour);
   byId('theme').addEventListener('click', () => {
     const root = document.documentElement;
@@ -317,6 +318,7 @@ function followAddress(): void {
     runSearch(value);
     step(1);
   }
+  recolour();
 }
 
 byId('title').textContent = diagram.title;
@@ -335,5 +337,6 @@ byId('zoom-out').addEventListener('click', () => zoomBy(1 / 0.6));
 byId('fit').addEventListener('click', fit);
 showViolation(0);
 followAddress();
+addEventListener('hashchange', followAddress);
 new ResizeObserver(redraw).observe(picture);
 redraw();

@@ -238,6 +238,7 @@ const PATHS: { readonly [shape: string]: string } = {
   lost: 'M1 12 L14 6 M13 2 L20 9 M20 2 L13 9',
   crash: 'M8 2 L18 12 M18 2 L8 12',
   stop: 'M8 2 L18 12 M18 2 L8 12',
+  down: 'M11 0 H15 V14 H11 Z',
   start: 'M9 1 L20 7 L9 13 Z',
   disk: 'M13 1 L19 7 L13 13 L7 7 Z',
   mark: 'M13 2 L17 7 L13 12 L9 7 Z',

@@ -24,6 +24,10 @@ export function symbol(
       cross(pen, x, y, 6, colours('surface'));
       cross(pen, x, y, 5, colour);
       return;
+    case 'down':
+      // Taller than the symbol of a disk that is replaced at the same time.
+      pen.fillRect(x - 2, y - 11, 4, 22);
+      return;
     case 'durable':
     case 'replayed':
       pen.fillRect(x - 2, y + 5, 4, 4);
