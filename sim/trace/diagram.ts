@@ -11,6 +11,7 @@ import type { Message } from '../world/message.ts';
 import type { Observation, ObservationKind } from '../world/observation.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import { contentText, describe } from './line.ts';
+import { Orders, type TracedOrder } from './orders.ts';
 import type { TraceSink } from './recorder.ts';
 import type { Tracer } from './tracer.ts';
 
@@ -28,6 +29,7 @@ export interface Diagram {
   readonly texts: readonly string[];
   readonly events: EventColumns;
   readonly messages: MessageColumns;
+  readonly orders: readonly TracedOrder[];
   readonly bands: readonly Band[];
   readonly outages: readonly Outage[];
   /** How many records differ between nodes, over the whole run. */
@@ -106,6 +108,7 @@ const ALWAYS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
 export class DiagramBuilder {
   readonly #plan: Plan;
   readonly #tracers: readonly Tracer[];
+  readonly #orders: Orders;
   readonly #kinds: string[] = [];
   readonly #texts = new Map<string, number>();
   readonly #events: EventColumns = {
@@ -143,6 +146,7 @@ export class DiagramBuilder {
   constructor(plan: Plan, tracers: readonly Tracer[], focus = 0) {
     this.#plan = plan;
     this.#tracers = tracers;
+    this.#orders = new Orders(tracers);
     this.#clients = plan.options.clients;
     this.#last = Math.max(MAX_EVENTS, focus + EVENTS_AFTER);
     this.#first = this.#last - MAX_EVENTS + 1;
@@ -186,6 +190,7 @@ export class DiagramBuilder {
       texts: [...this.#texts.keys()],
       events: this.#events,
       messages: byNumber(this.#messages),
+      orders: this.#orders.finish(),
       bands: this.#bands.map((band) => ({ ...band, toUs: Math.min(band.toUs, end) })),
       outages: this.#outages,
       divergence,
@@ -200,6 +205,7 @@ export class DiagramBuilder {
       this.#omitted++;
       return;
     }
+    this.#orders.observe(seen, number);
     switch (seen.kind) {
       case 'sent':
         this.#send(seen.message, seen.atUs, number);

@@ -99,10 +99,14 @@ h2 {
 dl { display: grid; grid-template-columns: auto 1fr; gap: 2px 12px; margin: 0; }
 dt { color: var(--muted); }
 dd { margin: 0; overflow-wrap: anywhere; font-variant-numeric: tabular-nums; }
-#nearby ol { list-style: none; margin: 0; padding: 0; font-variant-numeric: tabular-nums; }
+#selected button { text-align: left; padding: 1px 8px; margin-top: 2px; }
+#nearby ol {
+  position: relative; max-height: 50vh; overflow: auto; list-style: none; margin: 0; padding: 0;
+  font-variant-numeric: tabular-nums;
+}
 #nearby li {
   display: grid; grid-template-columns: 74px 30px 1fr; gap: 6px; padding: 2px 6px; cursor: pointer;
-  border-radius: 5px; font-size: 12px;
+  border-radius: 5px; font-size: 12px; outline-offset: -2px;
 }
 #nearby li:hover { background: var(--shade); }
 #nearby li.here { background: var(--shade); font-weight: 650; }

@@ -41,6 +41,7 @@ export function drawPicture(
   drawLanes(pen, size, state, view, colours);
   drawMessages(pen, state, view, colours);
   drawEvents(pen, state, view, colours);
+  drawOrder(pen, size, state, view, colours);
   labelBands(pen, labels, view, colours);
   drawViolations(pen, size, state, view, colours);
   for (const item of state.hits.length > 400 ? [] : state.hits)
@@ -221,7 +222,7 @@ function drawMessages(
     const before = last.get(pair);
     if (before !== undefined && x - before < (isLost ? 1.2 : isFar ? 7 : 2.4)) continue;
     last.set(pair, x);
-    const colour = colours(isLost ? 'lost' : messages.gossip[row] === 1 ? 'gossip' : 'request');
+    const colour = colours(messageColour(messages, row));
     arrow(pen, state, view, row, colour, isLost ? Math.max(alpha, 0.55) : alpha);
     drawn.push(row);
   }
@@ -341,6 +342,34 @@ function drawEvents(
     last.set(key, x);
     symbol(pen, kind, x, view.y(lane), colours, isFar);
   }
+}
+
+/** Fades the picture, and draws the followed order over it. */
+function drawOrder(
+  pen: CanvasRenderingContext2D,
+  { width, height }: { readonly width: number; readonly height: number },
+  state: State,
+  view: Viewport,
+  colours: Colours,
+): void {
+  if (state.followed === undefined) return;
+  pen.globalAlpha = 0.55;
+  pen.fillStyle = colours('surface');
+  pen.fillRect(0, 0, width, height);
+  pen.globalAlpha = 1;
+  const { events, messages, kinds } = state.diagram;
+  for (const { kind, row } of state.followed.items) {
+    if (kind === 'message') {
+      arrow(pen, state, view, row, colours(messageColour(messages, row)), 1);
+      continue;
+    }
+    const [x, y] = [view.x(events.atUs[row]!), view.y(events.lane[row]!)];
+    symbol(pen, kinds[events.kind[row]!]!, x, y, colours, false);
+  }
+}
+
+function messageColour({ fate, gossip }: Diagram['messages'], row: number): string {
+  return fate[row] === 2 ? 'lost' : gossip[row] === 1 ? 'gossip' : 'request';
 }
 
 function drawViolations(

@@ -1,6 +1,7 @@
-// Finds events and messages: under the pointer, by search query, or near another item. Lists are
+// Finds events and messages: under the pointer, by search query, by order, or near another item. Lists are
 // returned in time order.
 
+import type { TracedOrder } from '../trace/orders.ts';
 import { isHiddenMessage, longestUs } from './draw.ts';
 import { describeItem, type Item, messageEndUs, numberOf, type State, timeOf } from './state.ts';
 import { firstAt, type Viewport } from './viewport.ts';
@@ -64,13 +65,15 @@ function messageAt(state: State, view: Viewport, x: number, y: number): Item | u
   return best && { kind: 'message', row: best.row };
 }
 
-/** The items that contain every word of the query, in time order. */
+/** The items that contain every word of the query, in time order. An order's ID stands for its items. */
 export function search(state: State, query: string): readonly Item[] {
   const words = query
     .toLowerCase()
     .split(/\s+/)
     .filter((word) => word !== '');
   if (words.length === 0) return [];
+  const named = state.diagram.orders.find(({ id }) => query.includes(id));
+  if (named !== undefined && words.length === 1) return itemsOf(state, named);
   const found: Item[] = [];
   for (const item of allItems(state)) {
     const { who, kind, what, details } = describeItem(state, item);
@@ -79,6 +82,23 @@ export function search(state: State, query: string): readonly Item[] {
     if (found.length >= MAX_HITS) break;
   }
   return found;
+}
+
+export function ordersOf(state: State, item: Item): readonly TracedOrder[] {
+  const number = numberOf(state, item);
+  return state.diagram.orders.filter(({ events }) => events[firstAt(events, number)] === number);
+}
+
+/** An order's events and messages in trace order, without those that the legend hides. */
+export function itemsOf(state: State, order: TracedOrder): readonly Item[] {
+  const { events, messages, kinds } = state.diagram;
+  return order.events.flatMap((number): Item[] => {
+    const row = firstAt(events.number, number);
+    if (events.number[row] === number)
+      return state.hidden.has(kinds[events.kind[row]!]!) ? [] : [{ kind: 'event', row }];
+    const sent = firstAt(messages.number, number);
+    return isHiddenMessage(state, sent) ? [] : [{ kind: 'message', row: sent }];
+  });
 }
 
 /** Up to `count` events and messages on each side of an item, in trace order. */

@@ -3,10 +3,11 @@
 
 import type { Diagnosis } from '../trace/diagnosis.ts';
 import type { Diagram } from '../trace/diagram.ts';
+import type { TracedOrder } from '../trace/orders.ts';
 import type { TracedRequest } from '../trace/requests.ts';
 import { drawChart } from './chart.ts';
 import { drawPicture } from './draw.ts';
-import { itemAt, numbered, search } from './find.ts';
+import { itemAt, itemsOf, numbered, ordersOf, search } from './find.ts';
 import { drawOverview, overviewUs } from './overview.ts';
 import {
   byId,
@@ -33,6 +34,7 @@ const state: State = {
   hovered: undefined,
   hits: [],
   hit: -1,
+  followed: undefined,
 };
 const view = new Viewport(diagram);
 const picture = byId<HTMLCanvasElement>('picture');
@@ -84,19 +86,35 @@ function paint(
 
 const host: PanelHost = {
   choose: (item) => {
-    choose(item);
+    choose(item, state.followed !== undefined);
     const atUs = timeOf(state, item);
     if (atUs < view.fromUs || atUs > view.toUs) view.goTo(atUs);
   },
+  showOrder,
+  showNeighbors: () => choose(state.selected, false),
   showViolation,
   showRequest,
-  redraw,
+  redraw: () => choose(state.selected, state.followed !== undefined),
 };
 
-function choose(item: Item | undefined): void {
+/** An item can belong to several orders, so the one that is being followed takes precedence. */
+function choose(
+  item: Item | undefined,
+  followsOrder = true,
+  preferred = state.followed?.order,
+): void {
+  const orders = item && followsOrder ? ordersOf(state, item) : [];
+  const order = orders.find((each) => each === preferred) ?? orders[0];
   state.selected = item;
+  state.followed = order && { order, items: itemsOf(state, order) };
   showSelected(state, host);
   redraw();
+}
+
+function showOrder(order: TracedOrder): void {
+  choose(state.selected, true, order);
+  const [fromUs, toUs] = [0, -1].map((at) => numbered(state, order.events.at(at)!)!.atUs);
+  view.goTo((fromUs! + toUs!) / 2, 1.1 * (toUs! - fromUs!));
 }
 
 function point(event: PointerEvent): void {
@@ -197,7 +215,8 @@ function showEvent(number: number, { nodes = [], request }: Partial<Diagnosis> =
   const lanes = item.kind === 'message' ? [lane, messages.from[item.row]!] : [lane];
   if (request !== undefined) lanes.push(request.node, diagram.nodeLanes + request.client);
   view.showLanes([...lanes, ...nodes]);
-  choose(item);
+  // A failure is explained by whatever led up to it, not only by its order.
+  choose(item, false);
   return true;
 }
 
@@ -251,6 +270,8 @@ function listenToKeys(): void {
   document.addEventListener('keydown', (event) => {
     const isTyping = event.target instanceof HTMLInputElement && event.target.type === 'search';
     if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
+    // The side panel needs the arrow keys for scrolling.
+    if (event.key.startsWith('Arrow') && (event.target as Element).closest('aside')) return;
     const action = Object.hasOwn(keys, event.key) ? keys[event.key] : undefined;
     if (action === undefined) return;
     event.preventDefault();

@@ -1,10 +1,11 @@
-// The panels: violations with their explanations, the selected item and its neighbors, the
+// The panels: violations with their explanations, the selected item, its order or neighbors, the
 // legend with its toggles, and the run's metadata. Text from the run is always inserted as text,
 // never as markup.
 
 import type { Diagnosis } from '../trace/diagnosis.ts';
+import type { TracedOrder } from '../trace/orders.ts';
 import type { TracedRequest } from '../trace/requests.ts';
-import { near } from './find.ts';
+import { near, ordersOf } from './find.ts';
 import {
   BAND_COLOURS,
   describeItem,
@@ -22,6 +23,9 @@ const AROUND = 14;
 /** The panel's callbacks into the page. */
 export interface PanelHost {
   choose(item: Item): void;
+  /** Follows an order of the selected item, and brings all of it into view. */
+  showOrder(order: TracedOrder): void;
+  showNeighbors(): void;
   showViolation(index: number): void;
   showRequest(request: TracedRequest): void;
   redraw(): void;
@@ -128,13 +132,30 @@ export function showSelected(state: State, host: PanelHost): void {
   for (const [name, value] of rows) {
     if (value !== '') list.append(element('dt', name), element('dd', value));
   }
+  const hadFocus =
+    section.contains(document.activeElement) || nearby.contains(document.activeElement);
+  for (const order of ordersOf(state, selected)) {
+    const value = element('dd');
+    value.append(jumpButton(`Zoom to ${order.name || order.id}`, () => host.showOrder(order)));
+    list.append(element('dt', 'order'), value);
+  }
   section.replaceChildren(element('h2', 'Selected'), list);
-  showNearby(state, host, selected, nearby);
+  if (state.followed) section.append(jumpButton('Show all events nearby', host.showNeighbors));
+  showList(state, host, selected, nearby);
+  // A search can select an item that the legend hides, and so the order's list omits.
+  const here = nearby.querySelector<HTMLElement>('.here') ?? nearby.querySelector('li');
+  here?.setAttribute('tabindex', '0');
+  const lines = nearby.querySelector('ol')!;
+  if (here) lines.scrollTop = here.offsetTop - lines.clientHeight / 2;
+  if (hadFocus) here?.focus({ preventScroll: true });
 }
 
-function showNearby(state: State, host: PanelHost, selected: Item, section: HTMLElement): void {
+/** The list is one tab stop, and the arrow keys move within it. */
+function showList(state: State, host: PanelHost, selected: Item, section: HTMLElement): void {
+  const { followed } = state;
+  const items = followed?.items ?? near(state, selected, AROUND);
   const lines = element('ol');
-  for (const item of near(state, selected, AROUND)) {
+  for (const [at, item] of items.entries()) {
     const { who, kind, what, details } = describeItem(state, item);
     const isHere = item.kind === selected.kind && item.row === selected.row;
     const line = element('li', '', isHere ? 'here' : '');
@@ -146,10 +167,20 @@ function showNearby(state: State, host: PanelHost, selected: Item, section: HTML
       element('span', text.join(' · ')),
     );
     line.title = text.join(' · ');
+    line.tabIndex = -1;
     line.addEventListener('click', () => host.choose(item));
+    line.addEventListener('keydown', (event) => {
+      if (event.key !== 'ArrowUp' && event.key !== 'ArrowDown') return;
+      event.preventDefault();
+      event.stopPropagation();
+      host.choose(items[at + (event.key === 'ArrowUp' ? -1 : 1)] ?? item);
+    });
     lines.append(line);
   }
-  section.replaceChildren(element('h2', 'Before and after'), lines);
+  const title = followed
+    ? `Order for ${followed.order.name}: ${items.length} events`
+    : 'Before and after';
+  section.replaceChildren(element('h2', title), lines);
 }
 
 /** Formats a signed time offset to about three significant digits. */

@@ -2,6 +2,7 @@
 // changes it must request a redraw.
 
 import type { Diagram } from '../trace/diagram.ts';
+import type { TracedOrder } from '../trace/orders.ts';
 
 /** An event or a message, by its row. */
 export type Item =
@@ -17,6 +18,8 @@ export interface State {
   /** The search results, in time order. */
   hits: readonly Item[];
   hit: number;
+  /** The order that the selected item belongs to, with those of its items that are shown. */
+  followed: { readonly order: TracedOrder; readonly items: readonly Item[] } | undefined;
 }
 
 export const SHAPES = {

@@ -12,6 +12,7 @@ import { MUTANTS } from '../../mutants/all.ts';
 import { quiet } from '../../options/table.ts';
 import { clientEndpoint } from '../../plan/plan.ts';
 import { History } from '../../testing/history.ts';
+import type { Diagram } from '../../trace/diagram.ts';
 import { runAndReport, runOne } from '../run/single-run.ts';
 import type { Execute } from '../run/watch.ts';
 import { printedBy, reportOf } from '../testing/session.ts';
@@ -130,6 +131,58 @@ suiteInChromium('the diagram', (test, start) => {
     );
     const legend = await browser.run<string>(`document.getElementById('legend').innerText`);
     assert.match(legend, /partition: side A\s+side B/);
+    const strokesAfter = await browser.run<number>(`new Promise((resolve) => {
+      const pen = picture.getContext('2d');
+      let strokes = -Infinity;
+      pen.fillText = (text) => { if (text.startsWith('side')) strokes = Math.max(strokes, 0); };
+      pen.stroke = () => strokes++;
+      theme.click();
+      requestAnimationFrame(() => resolve(strokes));
+    })`);
+    assert.is(strokesAfter, 0, "no message may be drawn over a fault's label");
+  });
+
+  test('the page of seed 42 has the crashes of its summary, follows its URL, and follows an order', async () => {
+    const file = join(directory, 'seed.html');
+    const { text } = printedBy(['--seed', '42', '--nodes', '5', '--html', file], runOne);
+    await selectedIn(file);
+    const { events, kinds, texts, orders } = await browser.run<Diagram>(
+      'JSON.parse(diagram.textContent)',
+    );
+    const crashes = events.kind.filter((kind) => kinds[kind] === 'crash');
+    assert.match(text, `X ${crashes.length} crashes`);
+
+    const row = events.what.findIndex((what) => /^#\d+ POST \/acme\/cert\//.test(texts[what]!));
+    await browser.run(`location.hash = 'event=${events.number[row]}'`);
+    await browser.until(`selected.innerText.includes('POST /acme/cert/')`);
+    await browser.run(`selected.querySelector('button').focus()`);
+    await browser.press('Enter');
+    const lines = await browser.run<string[]>(
+      `[...nearby.querySelectorAll('li')].map((line) => line.title)`,
+    );
+    assert.match(lines[0]!, /^call · #\d+ POST \/acme\/new-order/);
+    const stages = [
+      'validated',
+      'finalize',
+      'issued',
+      'persist.* certificate/',
+      'POST /acme/cert/',
+    ];
+    assert.match(lines.join('\n'), new RegExp(stages.join('.*'), 's'));
+    const calls = lines.filter((line) => line.startsWith('call'));
+    assert.is(calls.filter((line) => line.includes('new-order')).length, 1);
+    assert.is(lines.filter((line) => line.startsWith('reply')).length, calls.length);
+    assert.ok(lines.some((line) => line.includes('sync-request')));
+
+    await browser.press('ArrowDown');
+    assert.match(await browser.run('document.activeElement.title'), /request #\d+/);
+    await browser.run(`selected.lastChild.focus()`);
+    await browser.press('Enter');
+    assert.match(await browser.run('nearby.textContent'), /^Before and after/);
+    const { id } = orders.find((order) => order.events.includes(events.number[row]!))!;
+    await browser.run(`location.hash = 'q=${id}'`);
+    await browser.until(`hits.innerText === '1 of ${lines.length}'`);
+    assert.equal(browser.troubles, []);
   });
 
   test('the page opens with the event of the failure report selected', async () => {

@@ -1,9 +1,11 @@
 // How ACME's inputs, effects and commands appear in a trace.
 
+import type { StoredRecord } from '../../../core/crdt/record.ts';
+import { CERTIFICATE, ORDER } from '../../../core/features/acme/records/kinds.ts';
 import type { IssueAnswer } from '../../../core/features/ca/issuance.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import type { RunningHash } from '../../lib/hash.ts';
-import type { Tracer } from '../../trace/tracer.ts';
+import type { OrderPart, Tracer } from '../../trace/tracer.ts';
 import type { Effect, Input } from '../../world/types.ts';
 import { metadataOf } from './client/exchange-metadata.ts';
 import { type CaCommand, idOf, isAct } from './commands.ts';
@@ -24,7 +26,16 @@ export const TRACER: Tracer = {
   commandDetails: (command) => (isAct(command.kind) ? idOf(command as CaCommand) : undefined),
   fold,
   record: recordOf,
+  partOfOrder,
 };
+
+function partOfOrder(record: StoredRecord): OrderPart | undefined {
+  const order = record.kind === ORDER.name ? ORDER.read(record, 'made') : undefined;
+  const issued = record.kind === CERTIFICATE.name ? CERTIFICATE.read(record, 'made') : undefined;
+  const name = (order ?? issued)?.identifiers.map(({ value }) => value).join(', ') ?? '';
+  if (order) return { order: record.id, name, uses: order.authorizations, isResult: false };
+  return issued && { order: issued.order, name, uses: [], isResult: true };
+}
 
 function details(event: Input | Effect): string | undefined {
   switch (event.kind) {
