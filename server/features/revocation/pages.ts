@@ -27,22 +27,23 @@ const COLUMNS: readonly Column[] = [
   'Progress',
   ['Replaced', 'end'],
   ['Revoked', 'end'],
-  'Revocation deadline',
+  'Revocation',
   ['', 'end'],
 ];
 
 function recallsPage({ items }: { readonly items: readonly RecallItem[] }, viewer: Viewer): Html {
   const rows = items.map((item) => {
-    const { id, atMs, total, waiting, replaced, revoked, revokeMs, isOver } = item;
-    const canEnd = !isOver && waiting > 0 && may(viewer, 'POST /admin/recalls/{recall}/end');
-    const bar = html`<progress max="${Math.max(1, total)}" value="${total - waiting}"></progress>`;
+    const { id, atMs, total, waiting, replaced, revoked, valid, isOver } = item;
+    const canEnd = !isOver && valid !== 0 && may(viewer, 'POST /admin/recalls/{recall}/end');
+    const progress = html`<progress max="${Math.max(1, total)}" value="${total - waiting}"></progress>
+<span class="detail">${countLink(id, waiting, 'waiting')} of ${countLink(id, total)} waiting</span>`;
     return [
       html`${mono(id)} <span class="detail">Started ${day(atMs)}</span>`,
       statusOf(item),
-      html`${bar} <span class="detail">${countLink(id, waiting, 'waiting')} of ${countLink(id, total)} waiting</span>`,
+      isOver ? html`${countLink(id, total)} recalled` : progress,
       countLink(id, replaced, 'replaced'),
       countLink(id, revoked, 'revoked'),
-      revokeMs === undefined || isOver ? 'None' : dateTime(revokeMs),
+      scheduleOf(item) ?? 'None pending',
       canEnd ? ending(id) : '',
     ];
   });
@@ -61,9 +62,18 @@ function countLink(recall: string, count: number, progress?: RecallProgress): Ht
   return html`<a href="${UI}/certificates?${query.toString()}" title="List ${progress ?? 'all'} certificates">${number(count)}</a>`;
 }
 
-function statusOf({ isOver, isEnding, waiting }: RecallItem): Html {
-  if (isOver) return badge(isEnding ? 'ending' : 'ended');
-  return waiting === 0 ? badge('complete', 'good') : badge('in progress', 'warn');
+function statusOf(item: RecallItem): Html {
+  if (item.isOver) return badge(item.isEnding ? 'ending' : 'ended');
+  if (item.waiting > 0) return badge('in progress', 'warn');
+  return scheduleOf(item) ? badge('revocation pending', 'warn') : badge('complete', 'good');
+}
+
+/** When the valid certificates will be revoked, if they will. */
+function scheduleOf({ isOver, valid, revokeMs, revokesReplaced }: RecallItem): Html | undefined {
+  if (isOver || valid === 0) return undefined;
+  const deadline = revokeMs === undefined ? undefined : dateTime(revokeMs);
+  if (!revokesReplaced) return deadline;
+  return html`An hour after replacement${deadline && html` <span class="detail">or by ${deadline}</span>`}`;
 }
 
 function ending(id: string): Html {

@@ -85,6 +85,16 @@ onEachDatabase('recalls', {
     assert.is(await countReplaced(reader), 2);
   },
 
+  'a certificate counts as valid until it is revoked or expires': async ({ reader, write }) => {
+    await write(certificateOf(1, OLD), certificateOf(2, OLD));
+    await write(
+      certificateOf(3, { ...OLD, to: -3 }),
+      certificateOf(4, { ...OLD, isRevoked: true }),
+    );
+    const [{ total, valid, waiting } = {}] = (await findRecalls(reader, NOW)).items;
+    assert.equal([total, valid, waiting], [4, 2, 2]);
+  },
+
   'all recalls are listed': async ({ reader, write }) => {
     const recalls = Array.from({ length: 101 }, (_, at) => [`r${100 + at}`, at - 200] as const);
     await write(...recalls.map((recall, at) => certificateOf(at, { ...OLD, recall })));

@@ -56,15 +56,15 @@ export async function findRecalls(
   nowMs: number,
 ): Promise<{ readonly items: readonly RecallItem[] }> {
   const count = (condition: string): string => `sum(CASE WHEN ${condition} THEN 1 ELSE 0 END)`;
-  const sql = `SELECT t.term, count(*), ${count(REPLACED)}, ${count(REVOKED)}, ${count(WAITING)}
-    FROM search_terms t WHERE t.term >= ? AND t.term < ? GROUP BY t.term`;
-  const rows = await reader.rows(sql, [nowMs, TERMS.recall, BEYOND]);
+  const sql = `SELECT t.term, count(*), ${count(REPLACED)}, ${count(REVOKED)}, ${count(WAITING)},
+    ${count(`t.at_ms > ? AND NOT ${REVOKED}`)} FROM search_terms t WHERE t.term >= ? AND t.term < ? GROUP BY t.term`;
+  const rows = await reader.rows(sql, [nowMs, nowMs, TERMS.recall, BEYOND]);
   const stale = await staleRecallTerms(reader, nowMs);
   const items: RecallItem[] = [];
   for (const [term, ...counts] of rows) {
     const moved = stale.get(String(term)) ?? [];
-    const [total = 0, replaced = 0, revoked = 0, waiting = 0] = counts.map((sum, column) => {
-      return Number(sum) - moved.filter(({ countsIn }) => countsIn[column]).length;
+    const [total = 0, replaced = 0, revoked = 0, waiting = 0, valid = 0] = counts.map((sum, at) => {
+      return Number(sum) - moved.filter(({ countsIn }) => countsIn[at]).length;
     });
     const recall = await recallNamed(reader, String(term), new Set(moved.map(({ id }) => id)));
     if (recall === undefined) continue;
@@ -73,7 +73,7 @@ export async function findRecalls(
     const isEnding = recall.isOver !== true && isEnded(recall, end);
     const state = isEnding && ({ isOver: true, isEnding } as const);
     const { startedMs: _, ...shown } = { startedMs: 0, ...recall, atMs: recallStartMs(recall) };
-    items.push({ ...shown, ...state, total, replaced, revoked, waiting });
+    items.push({ ...shown, ...state, total, replaced, revoked, waiting, valid });
   }
   return { items: items.sort((a, b) => b.atMs - a.atMs) };
 }
@@ -81,7 +81,7 @@ export async function findRecalls(
 interface StaleTerm {
   readonly term: string;
   readonly id: string;
-  /** Whether it was counted in total, replaced, revoked and waiting. */
+  /** Whether it was counted in total, replaced, revoked, waiting and valid. */
   readonly countsIn: readonly boolean[];
 }
 
@@ -102,8 +102,9 @@ async function staleRecallTerms(reader: Reader, nowMs: number): Promise<Map<stri
       const record = records.get(id);
       if (record === undefined || recallTermOf(record) === term) continue;
       const isReplaced = replacedMsOf(record) !== undefined;
-      const isWaiting = isValid(record, nowMs) && !isReplaced;
-      stale.push({ term, id, countsIn: [true, isReplaced, isRevoked(record), isWaiting] });
+      const isLive = isValid(record, nowMs);
+      const countsIn = [true, isReplaced, isRevoked(record), isLive && !isReplaced, isLive];
+      stale.push({ term, id, countsIn });
     }
   }
   return Map.groupBy(stale, ({ term }) => term);

@@ -190,7 +190,7 @@ test('if a node dies while ending a recall, another finishes the job', async () 
   await node.command({ kind: 'end-recall', recall: 'r7', serials: [], isWhole: true });
   assert.match((await akamu('recall', 'list')).out, /^r7 .* ending$/m);
   await onDuty(DAY_MS);
-  assert.match((await akamu('recall', 'list')).out, /^r7 +2 +0 +0 +2 +ended$/m);
+  assert.match((await akamu('recall', 'list')).out, /^r7 +0 +0 +0 +2 +ended$/m);
 });
 
 test('an interrupted recall reports its progress and how to resume', async () => {

@@ -140,7 +140,7 @@ function rowOf(item: RecallItem): readonly string[] {
   ];
   return [
     id,
-    ...[waiting, replaced, revoked, total].map(String),
+    ...[isOver ? 0 : waiting, replaced, revoked, total].map(String),
     isOver ? (isEnding ? 'ending' : 'ended') : fate.join(' or ') || 'none',
   ];
 }
