@@ -21,7 +21,7 @@ function refusingNode() {
     state.payload = { identifiers: [{ type: 'dns', value: name }] };
     respond(['https://ca.test/acme/account/abc'], problem ? 400 : 201, route, problem);
   };
-  return { events, context: { outcomes, config: CONFIG }, order };
+  return { state, events, context: { outcomes, config: CONFIG }, order };
 }
 
 test('a denied order is audited once, and reported until it is accepted', async () => {
@@ -61,6 +61,20 @@ test('a refused CSR is reported until that account finalizes an order', async ()
   assert.equal(await codesOf([CLIENT_CHECK], context), ['requests-denied']);
   order(undefined, undefined, 'finalize');
   assert.equal(await codesOf([CLIENT_CHECK], context), []);
+});
+
+test('a refused CSR has the names of its order, and a new order for them does not end it', async () => {
+  const { state, events, context, order } = refusingNode();
+  context.outcomes.refused.noteOrder('o1', ['a.test']);
+  state.target = '/acme/order/o1/finalize';
+  order(undefined, 'badCSR', 'finalize');
+  order(undefined, 'badCSR', 'finalize');
+  order('a.test');
+  assert.equal(await codesOf([CLIENT_CHECK], context), ['requests-denied']);
+  // Anyone can name an order in a request that is not authenticated.
+  order(undefined, 'unauthorized', 'finalize');
+  const audited = events.map(({ fields }) => `${fields['order']} ${fields['names']}`);
+  assert.equal(audited, ['o1 a.test', 'undefined undefined']);
 });
 
 test('a flood of anonymous requests is bounded, and hides no authenticated one', () => {

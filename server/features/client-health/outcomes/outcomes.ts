@@ -109,7 +109,9 @@ export class ClientOutcomes {
     const isLocal = timestampNode(createdAt) === self;
     if (status === 'valid') this.attempts.noteCertificate(account, isLocal, atMs);
     else if (status === 'pending') {
-      const names = shorten(identifiers.map(({ value }) => value).join(' '));
+      const values = identifiers.map(({ value }) => value);
+      this.refused.noteOrder(order.id, values);
+      const names = shorten(values.join(' '));
       const stop = { ...silentStop('ordered', atMs), names, address: storedSender(order)?.from };
       this.attempts.noteOrder(account, stop, isLocal);
     } else if (status === 'processing') {
