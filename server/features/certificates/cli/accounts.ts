@@ -50,6 +50,8 @@ function holderText({ contact, enrollment, workload, person, binding }: AccountI
 export async function listOrders(values: OptionValues, context: Context): Promise<void> {
   const query = readRouteOptions(ORDER_QUERY, values);
   const found = await search(values, context, 'GET /admin/orders', query);
+  if (found.items.length === 0 && !values.has('json'))
+    context.stderr('a denied request creates no order; see: akamu audit list --type denied\n');
   if (printsToTerminal(context)) {
     // A row has no room for both the names and the reason.
     return showFound(
@@ -64,7 +66,7 @@ export async function listOrders(values: OptionValues, context: Context): Promis
         names.join(', '),
       ],
       ({ state, failure }) =>
-        state === 'invalid' ? [`reason: ${failure?.words ?? NO_FAILURE}`] : [],
+        failure || state === 'invalid' ? [`reason: ${failure?.words ?? NO_FAILURE}`] : [],
     );
   }
   const isFailed = query.state === 'invalid';

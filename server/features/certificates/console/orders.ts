@@ -64,22 +64,25 @@ export function ordersPage(found: Page<OrderItem>, viewer: Viewer): Html {
         ];
       const why =
         reason && html` <span title="${reason.detail}">${capitalized(reason.words)}</span>`;
-      return [names, html`${badge(order.state)}${why}`, ...rest];
+      return [names, html`${statusBadge(order)}${why}`, ...rest];
     },
   );
+  const text = (query.get('name') || query.get('exactName') || '').replaceAll('*', ' ').trim();
+  const denied = `${UI}/audit?${new URLSearchParams({ type: 'denied', text })}`;
   return html`${heading('Orders', { lead: 'Recent certificate requests. An order is deleted one day after it expires.' })}
 ${tabs(viewer, state)}
 ${filterForm(viewer, FILTERS, { account: 'Account ID' })}
-${results}`;
+${results}
+<p class="note">A request that is denied creates no order. <a href="${denied}">View denied requests</a></p>`;
 }
 
 export function orderPage(order: OrderDetails, viewer: Viewer): Html {
-  const { id, names, state, createdMs, expiresMs, certificate, profile } = order;
+  const { id, names, createdMs, expiresMs, certificate, profile } = order;
   const reason = reasonOf(order, viewer.nowMs);
   return html`${heading(`Order for ${namesText(names, 1)}`, { parent: ['/orders', 'Orders'] })}
 ${reason && html`<p class="notice">${reasonText(reason)}</p>`}
 ${renderDetails([
-  ['Status', badge(state)],
+  ['Status', statusBadge(order)],
   ['Error type', order.failure?.type],
   ['Names', names.join(', ')],
   ['Requested by', renderRequester(order, viewer)],
@@ -106,12 +109,15 @@ function tabs(viewer: Viewer, current: string): Html {
   return renderTabs(viewer, 'Status', 'state', choices, current);
 }
 
+function statusBadge({ state, failure }: OrderItem): Html {
+  return badge(state, state === 'ready' && failure ? 'warn' : undefined);
+}
+
 /** An order can also become invalid without an error being recorded. */
 function reasonOf({ state, failure, expiresMs }: OrderItem, nowMs: number): Reason | undefined {
-  if (state !== 'invalid') return undefined;
-  if (failure !== null) return failure;
+  if (failure !== null || state !== 'invalid') return failure ?? undefined;
   return expiresMs <= nowMs
-    ? { words: 'order expired', detail: 'The client did not complete the order in time.' }
+    ? { words: 'order expired', detail: 'No certificate was issued before it expired.' }
     : { words: 'authorization not valid', detail: 'An authorization expired or was deactivated.' };
 }
 

@@ -25,6 +25,7 @@ import {
 import type { Infer } from '../../../api/schema.ts';
 import type { Paging } from '../../../api/search.ts';
 import type { Inputs } from '../../../api/shape.ts';
+import { findAudit } from '../../audit/queries.ts';
 import type { ORDER_QUERY } from '../api/parameters.ts';
 import type { AUTHORIZATION_ITEM, ORDER_DETAILS, ORDER_PAGE } from '../api/schemas/orders.ts';
 import { clientDetails, matchesClient } from './clients.ts';
@@ -80,7 +81,8 @@ export async function findOrders(
       items.set(id, item);
     }
   }
-  return pageOf(positions, seen, rows.length > seen, ({ id }) => items.get(id));
+  const page = pageOf(positions, seen, rows.length > seen, ({ id }) => items.get(id));
+  return { ...page, items: await withRefusals(reader, page.items) };
 }
 
 export async function showOrder(
@@ -88,7 +90,22 @@ export async function showOrder(
   id: string,
   nowMs: number,
 ): Promise<OrderDetails | undefined> {
-  return (await detailsOf(reader, [id], nowMs)).get(id);
+  const details = await detailsOf(reader, [id], nowMs);
+  return (await withRefusals(reader, [...details.values()]))[0];
+}
+
+/** A refused CSR leaves its order unchanged (RFC 8555 §7.4), so only the audit log has the reason. */
+async function withRefusals<T extends OrderItem>(reader: Reader, orders: readonly T[]) {
+  const open = orders.filter(({ state, failure }) => !failure && /ready|invalid/.test(state));
+  if (open.length === 0) return orders;
+  const sinceMs = Math.min(...open.map(({ createdMs }) => createdMs));
+  const search = { words: [], chain: 'clients', type: 'denied', sinceMs, limit: Infinity } as const;
+  const events = (await findAudit(reader, search)).items.map(({ event }) => event);
+  return orders.map((order) => {
+    const event = open.includes(order) && events.find((each) => each['order'] === order.id);
+    const error = event && { type: String(event['problem']), detail: String(event['detail']) };
+    return error ? { ...order, failure: parseFailure(error) } : order;
+  });
 }
 
 function conditionsOf(

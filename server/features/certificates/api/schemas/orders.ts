@@ -21,7 +21,7 @@ const ORDER = {
   expiresMs: s.time('Expiry of the order'),
   profile: s.optional(s.text('The profile that the client requested, if any.')),
   certificate: s.nullable(s.text('Serial number of the issued certificate.')),
-  failure: s.nullable(FAILURE, 'Why the order is invalid, if known.'),
+  failure: s.nullable(FAILURE, 'Why the order is invalid, or was refused while `ready`, if known.'),
 };
 
 export const AUTHORIZATION_ITEM = s.object('Authorization', 'An ACME authorization.', {
