@@ -11,7 +11,7 @@ import { type ConsolePage, consolePage } from '../../console/page.ts';
 import { UI } from '../../console/paths.ts';
 import { type Detail, empty, renderDetails, renderTable } from '../../console/tables.ts';
 import type { CaList } from './api/authorities.ts';
-import type { CaDetails, ChainCertificate, Endpoint } from './queries.ts';
+import { type CaDetails, type ChainCertificate, type Endpoint, titledChain } from './queries.ts';
 import { permittedText, type SubordinateDetails } from './subordinates/queries.ts';
 
 export const CA_PAGES: readonly ConsolePage[] = [
@@ -34,7 +34,7 @@ const EXPIRING_MS = 90 * DAY_MS;
 
 function casPage({ items }: CaList, { nowMs }: Viewer): Html {
   const rows = items.map((ca) => [
-    html`${linkTo(ca)}${roleBadge(ca)}`,
+    linkTo(ca, roleBadge(ca)),
     mono(ca.id),
     expiryBadge(ca.expiresMs, nowMs),
     ca.chain[0]?.keyType,
@@ -69,10 +69,9 @@ function caPage(ca: CaDetails, { nowMs }: Viewer): Html {
   const issued = `${UI}/certificates?ca=${encodeURIComponent(id)}`;
   const actions = html`<a class="button" href="${issued}">View certificates</a>
 ${pemLink('Download chain', `${id}-chain.pem`, pem)}`;
-  const links = chain.map((certificate, at) => {
-    const { role } = certificate;
-    const title = role === 'root' ? 'Root CA' : 'Intermediate CA';
-    const file = `${id}-${role}${role === 'root' || at === 0 ? '' : `-${at + 1}`}`;
+  const links = titledChain(ca).map(({ title, certificate }, at) => {
+    const role = certificate === ca.newRoot ? 'new-root' : certificate.role;
+    const file = `${id}-${role}${role === 'intermediate' && at > 0 ? `-${at + 1}` : ''}`;
     return certificateSection(title, file, certificate, nowMs);
   });
   const others = ca.otherKeys.map(({ id: keyId, state, isRevoked, crlUrl, certificate }) => {
@@ -165,8 +164,9 @@ function endpointOf({ url, isInCertificates }: Endpoint, what: string): Html {
   return html`${copyable(url, what)}${isInCertificates ? undefined : html` <span class="note">Not included in certificates</span>`}`;
 }
 
-function linkTo({ id, name }: CaDetails): Html {
-  return html`<a href="${UI}/cas/${encodeURIComponent(id)}">${name}</a>`;
+function linkTo({ id, name, newRoot }: CaDetails, role?: Html): Html {
+  const rollover = newRoot && html`<span class="detail">Root rollover in progress</span>`;
+  return html`<a href="${UI}/cas/${encodeURIComponent(id)}">${name}</a>${role}${rollover}`;
 }
 
 function expiryDate(ms: number, nowMs: number, format = day): Html {

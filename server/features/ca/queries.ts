@@ -17,6 +17,7 @@ import { warningMembers } from '../../http/explanation.ts';
 import { caAddresses, successorAddresses } from './addresses.ts';
 import type { CA } from './api/schemas.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
+import { leadsToOldRoot } from './authority/chain/chain.ts';
 import { predatesRotation } from './authority/history/sealed-key.ts';
 import { unfinishedChanges } from './checks.ts';
 import { type Authorities, issuingFrom } from './issuers.ts';
@@ -67,6 +68,8 @@ function describe(source: CaView, opened: OpenedCa, nowMs: number): CaDetails {
   const addresses = own && caAddresses(config, { ...own, id: owner });
   const rootUrl = addresses?.rootUrl ?? caUrl(baseUrl, 'root-der-of', owner);
   const rootCrlUrl = addresses?.rootCrlUrl ?? caUrl(baseUrl, 'root-crl-of', owner);
+  const newest = withSuccessors(opened).findLast(({ revocation }) => !revocation) ?? issuing;
+  const newRoot = chainOf((leadsToOldRoot(newest.chains) && newest.alternate) || newest).at(-1);
   return {
     id,
     name: (names.ok ? names.value[0] : undefined) ?? id,
@@ -81,6 +84,7 @@ function describe(source: CaView, opened: OpenedCa, nowMs: number): CaDetails {
     isRevoked: issuing.revocation !== undefined,
     predatesRekey: own !== undefined && predatesRekey(source, opened, issuing),
     chain,
+    ...(newRoot?.role === 'root' && newRoot.pem !== issuing.rootPem && { newRoot }),
     crl: crlOf(config, settings, issuing.id),
     ocsp: endpoint(own?.ocspUrl, caUrl(baseUrl, 'ocsp', id)),
     rootUrl: issuing.rootPem === undefined ? null : rootUrl,
@@ -89,6 +93,16 @@ function describe(source: CaView, opened: OpenedCa, nowMs: number): CaDetails {
     subordinates: describeSubordinates(opened, nowMs),
     ...warningMembers(warningsOf(source, settings, opened)),
   };
+}
+
+/** The chain and any new root, each with a heading. */
+export function titledChain({ chain, newRoot }: CaDetails) {
+  const titled = chain.map((certificate) => {
+    const isCross = certificate.subject === newRoot?.subject;
+    const other = isCross ? 'Cross-certificate of the new root' : 'Intermediate CA';
+    return { title: certificate.role === 'root' ? 'Root CA' : other, certificate };
+  });
+  return newRoot ? [...titled, { title: 'New root CA', certificate: newRoot }] : titled;
 }
 
 function warningsOf(
@@ -155,7 +169,7 @@ function endpoint(inCertificates: string | undefined, served: string): Endpoint 
   return { url: inCertificates ?? served, isInCertificates: inCertificates !== undefined };
 }
 
-function chainOf({ chainPem, rootPem = '' }: CertificateAuthority): readonly ChainCertificate[] {
+function chainOf({ chainPem, rootPem = '' }: Pick<CertificateAuthority, 'chainPem' | 'rootPem'>) {
   // A root that signs leaf certificates itself is in both.
   const fullChain = chainPem.includes(rootPem) ? chainPem : chainPem + rootPem;
   return fromPem(fullChain).flatMap(({ der }): ChainCertificate[] => {

@@ -69,6 +69,7 @@ export const CA = s.object('Ca', 'A certificate authority.', {
   isRevoked: s.flag('Whether the intermediate was revoked, so that the CA issues nothing.'),
   predatesRekey: PREDATES_REKEY,
   chain: s.list(CHAIN_CERTIFICATE, 'The chain, from the signing certificate to the root.'),
+  newRoot: s.optional(CHAIN_CERTIFICATE),
   crl: ENDPOINT,
   ocsp: ENDPOINT,
   rootUrl: s.nullable(s.text('URL of the root certificate. Null if this node does not have it.')),

@@ -12,7 +12,7 @@ import { type Context, type OptionValues, textOption } from '../../../cli/comman
 import { WIDTH } from '../../../cli/layout.ts';
 import { formatDetails, formatFingerprint } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
-import type { CaDetails, Endpoint } from '../queries.ts';
+import { type CaDetails, type Endpoint, titledChain } from '../queries.ts';
 import { permittedText } from '../subordinates/queries.ts';
 import { exposedKeysText } from './exposed-keys.ts';
 
@@ -54,8 +54,7 @@ function caText(ca: CaDetails, nowMs: number): string {
     ['root CRL', ca.rootCrlUrl],
     ['version', `akamu ${ca.version}`],
   ]);
-  const chain = ca.chain.map((certificate, at) => {
-    const title = certificate.role === 'root' ? 'Root CA' : 'Intermediate CA';
+  const chain = titledChain(ca).map(({ title, certificate }, at) => {
     return `${title}${revokedMark(at === 0 && ca.isRevoked)}\n${certificateText(certificate, nowMs)}`;
   });
   const others = ca.otherKeys.map(({ id, state, isRevoked, crlUrl, certificate }) => {
