@@ -1,6 +1,7 @@
 // The dialogs for manual issuance: sign a CSR, generate a key with its certificate, or renew.
 // Invariant: no page contains a private key; only the response to its creation does.
 
+import { isOperatorManaged } from '../../../../core/features/acme/records/same-holder.ts';
 import { MTC_PROFILE } from '../../../../core/features/issuance-log/contract.ts';
 import { KEY_TYPES, type KeyType } from '../../../../io/pki/x509/key-type.ts';
 import { type Choice, renderDialog, renderSelect } from '../../../console/controls.ts';
@@ -30,14 +31,17 @@ export function manualDialogs(cas: readonly CaDetails[], viewer: Viewer): Html |
 }
 
 export function renewalDialogs(
-  { serial, pem, profile, revokedMs, isCa, person }: CertificateDetails,
+  { serial, pem, profile, revokedMs, isCa, person, account }: CertificateDetails,
   cas: readonly CaDetails[],
   viewer: Viewer,
 ): Html | undefined {
   const isRenewable = revokedMs === null && !isCa && !person && profile !== MTC_PROFILE;
   if (!isRenewable || !may(viewer, 'POST /admin/certs/sign')) return undefined;
   const terms = html`<input type="hidden" name="renews" value="${serial}">${termsOf(cas, 'As before')}`;
-  const text = 'The new certificate has the same names, and this one is not revoked.';
+  const rest = isOperatorManaged(account)
+    ? ''
+    : ' It still counts as unrenewed, until its own client renews it or you revoke it.';
+  const text = `The new certificate has the same names, and this one is not revoked.${rest}`;
   const shared = {
     kind: 'plain',
     confirm: 'Renew',
@@ -49,7 +53,7 @@ export function renewalDialogs(
     id: 'renew',
     button: 'Renew',
     title: 'Renew with a new key',
-    text: `${text} You can download the key only once.`,
+    text: `${text} You can download the new key only once.`,
     call: 'POST /admin/certs/create',
     fields: html`${terms}${keyFields(keyTypeIn(pemText(pem)))}`,
   });

@@ -37,6 +37,13 @@ export function reportSurprises(
   }
   if (renewal === undefined) return;
   warnOfChanges(context, certificate);
+  if (!isOperatorManaged(renewal.account)) {
+    const problem = 'the old certificate belongs to a client, so it still counts as unrenewed';
+    warn(context, {
+      problem,
+      fix: 'have that client renew it, or revoke it once it is out of use',
+    });
+  }
   if (!values.has('days')) warnOfLifetime(context, renewal.old, certificate);
   reportUnchangedFile(values, context, renewal, output);
 }
