@@ -4,21 +4,21 @@
 import { renderFix } from '../../console/controls.ts';
 import { badge, capitalized } from '../../console/format.ts';
 import { type Html, html } from '../../console/html.ts';
-import { backupText, coverageText, detailLines, summarize } from './findings-text.ts';
+import { backupText, coverageText, detailLines, graceText, summarize } from './findings-text.ts';
 import type { FindingList, ShownFinding } from './schemas.ts';
 
 const TONES = { error: 'bad', warning: 'warn', advice: 'plain' } as const;
 
-/** The errors and warnings. */
-export function findingsCard(list: FindingList | undefined, nowMs: number): Html {
+/** The errors and warnings. `cluster` is the verdict on the cluster. */
+export function findingsCard(list: FindingList | undefined, nowMs: number, cluster?: string): Html {
   const findings = list?.findings.filter(({ severity }) => severity !== 'advice') ?? [];
   const tone = findings[0] ? TONES[findings[0].severity] : 'good';
   const verdict = list ? badge(summarize(findings), tone) : badge('status unavailable', 'bad');
-  const coverage = list && coverageText(list);
+  const notes = [list && coverageText(list), graceText(cluster, list?.findings)];
   const backup = backupText(list?.lastBackupMs, nowMs);
   return html`<section class="card findings"><h2>Health ${verdict}</h2>
 ${backup && html`<p class="note">Last backup: ${backup}.</p>`}
-${coverage && html`<p class="note">${capitalized(coverage)}.</p>`}
+${notes.map((note) => html`${note && html`<p class="note">${capitalized(note)}.</p>`}`)}
 ${findings.length === 0 ? undefined : html`<ul>${findings.map(renderFinding)}</ul>`}
 </section>`;
 }

@@ -36,6 +36,16 @@ test('a finding from an earlier run is dated, and so is the absence of findings'
   assert.match(JSON.stringify(card), 'Slow checks as of 2027-01-31 12:00:00 UTC.');
 });
 
+test('a degraded cluster without an error is explained', () => {
+  const isExplained = (findings: ShownFinding[] | undefined, verdict?: string) =>
+    findingsCard(findings && { findings }, NOON, verdict).markup.includes('has just stopped');
+  assert.ok(isExplained([], 'degraded'));
+  assert.ok(isExplained([findingWith({})], 'degraded'));
+  assert.not.ok(isExplained([findingWith({ severity: 'error' })], 'degraded'));
+  assert.not.ok(isExplained(undefined, 'degraded'));
+  assert.not.ok(isExplained([], 'healthy') || isExplained([]));
+});
+
 test('the console folds advice away, but never a warning', () => {
   const advice = findingWith({ severity: 'advice', message: 'Back up' });
   const findings = [findingWith({ message: 'Renew' }), advice];

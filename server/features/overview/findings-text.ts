@@ -16,6 +16,13 @@ export function summarize(findings: readonly ShownFinding[]): string {
   return counts.join(', ') || 'no errors or warnings';
 }
 
+/** Explains a cluster that is not healthy, but has no error yet: see ../cluster/restart-grace.ts. */
+export function graceText(verdict = 'healthy', findings?: readonly ShownFinding[] | null) {
+  if (verdict === 'healthy' || !findings?.every(({ severity }) => severity !== 'error'))
+    return null;
+  return 'a node has just stopped or started, which is an error only if it lasts';
+}
+
 /** Why the list may be missing something, if it may. */
 export function coverageText(list: Omit<FindingList, 'findings'>): string | undefined {
   const { asOfMs, unfinishedChecks } = list;

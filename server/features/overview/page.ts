@@ -14,6 +14,7 @@ import type { CaList } from '../ca/api/authorities.ts';
 import { caExpiries } from '../ca/pages.ts';
 import { MISSED_DAYS } from '../certificates/queries/states.ts';
 import type { Statistics, Week } from '../certificates/queries/statistics.ts';
+import { healthOf } from '../cluster/console/health.ts';
 import { clusterSummary } from '../cluster/console/page.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
 import { adviceCard, findingsCard } from './findings-card.ts';
@@ -39,14 +40,12 @@ function overview(
   cas: CaList | undefined,
   findings: FindingList | undefined,
 ): Html {
-  const { countedMs } = statistics;
-  const slow = nowMs - countedMs > 60_000 ? ' Large databases are counted less often.' : '';
   return html`${heading('Overview')}
 <div id="live" data-live="${REFRESH_SECS}">
-${findingsCard(findings, nowMs)}
+${findingsCard(findings, nowMs, status ? healthOf(status).verdict : undefined)}
 ${clusterSummary(status)}
 ${tiles(statistics)}
-<p class="note">Counted at ${formatSecond(countedMs)}, without the certificates that Akamu issues to itself.${slow}</p>
+<p class="note">Counted at ${formatSecond(statistics.countedMs)}, without the certificates that Akamu issues to itself.</p>
 ${adviceCard(findings)}
 <div class="columns">${expiryPlot(statistics)}${issuancePlot(statistics)}</div>
 <div class="columns"><section>

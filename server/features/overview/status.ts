@@ -13,7 +13,7 @@ import type { CaDetails } from '../ca/queries.ts';
 import { clusterProblemText, fetchCluster } from '../cluster/cli/status.ts';
 import { type Health, healthOf } from '../cluster/console/health.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
-import { backupText, coverageText, findingText, summarize } from './findings-text.ts';
+import { backupText, coverageText, findingText, graceText, summarize } from './findings-text.ts';
 import type { FindingList, ShownFinding } from './schemas.ts';
 import { countedAt } from './stats.ts';
 
@@ -194,6 +194,7 @@ export function statusText(status: ServerStatus, nowMs: number): string {
     ['today (UTC)', counts && `${counts.issuedToday} issued, ${counts.failedToday} failed`],
     ['counted', (counts && countedAt(counts.countedMs, nowMs)) ?? null],
     ['cluster', cluster && clusterText(cluster)],
+    ['', graceText(cluster?.verdict, findings)],
     ['last backup', backupText(status.lastBackupMs, nowMs) ?? null],
     ['health', findings && `${summarize(findings)}${isRestricted ? ' that you can see' : ''}`],
     ['checks', coverageText({ asOfMs, unfinishedChecks }) ?? null],

@@ -36,8 +36,8 @@ const WEEKS = 13;
 const WEEKS_DUE = 5;
 const DAYS = 30;
 const MIN_AGE_MS = 2_000;
-/** How long a request waits for fresh figures before it gets the cached ones. */
-const TIMEOUT_MS = 300;
+/** How long a request waits for fresh figures, including the time to reopen an idle connection. */
+const TIMEOUT_MS = 1_500;
 /** Counting may take at most 1/SHARE of the time. */
 const SHARE = 50;
 
@@ -88,8 +88,10 @@ export class StatisticsService {
   }
 
   async #refresh<T>(entry: CacheEntry<T>, count: Count<T>, minAgeMs: number): Promise<T> {
-    const beganMs = this.#nowMs();
     try {
+      // Opening the connection says nothing about the cost of counting.
+      await this.#reader.rows('SELECT 1');
+      const beganMs = this.#nowMs();
       entry.latest = await count(this.#reader, beganMs);
       entry.doneMs = this.#nowMs();
       entry.dueMs = entry.doneMs + Math.max(minAgeMs, SHARE * (entry.doneMs - beganMs));
