@@ -18,7 +18,7 @@ export function findingsCard(list: FindingList | undefined, nowMs: number, clust
   const backup = backupText(list?.lastBackupMs, nowMs);
   return html`<section class="card findings"><h2>Health ${verdict}</h2>
 ${backup && html`<p class="note">Last backup: ${backup}.</p>`}
-${notes.map((note) => html`${note && html`<p class="note">${capitalized(note)}.</p>`}`)}
+${notes.flatMap((note) => (note ? html`<p class="note">${capitalized(note)}.</p>` : []))}
 ${findings.length === 0 ? undefined : html`<ul>${findings.map(renderFinding)}</ul>`}
 </section>`;
 }
