@@ -228,7 +228,6 @@ test('a node that waits for its data does not advise removing its peers', () => 
 test('a duplicate or removed node does not advise removing its peers', () => {
   for (const [cause, advice] of [
     [{ isDuplicate: true }, 'stop the other copy'],
-    [{ reason: DUPLICATE_REASON }, 'leave the other copy running'],
     [{ removed: [NODE_A.node] }, 'to bring it back'],
   ] as const) {
     const status = { ...NODE_A, ...withPeer({ reachable: false }), ready: false, ...cause };

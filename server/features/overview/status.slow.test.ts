@@ -104,15 +104,10 @@ test('an overdue sync or a skewed clock is not healthy, as in the console', () =
     reason: null,
     version: null,
     directoryUrl: null,
-    findings: null,
+    findings: [],
   };
   const text = statusText({ ...rest, cas: [], certificates: null, cluster: all[1]! }, 0);
-  assert.match(text, /^cluster +unconfirmed, 1 of 2 nodes reachable\n\nwarning: beta may be down/m);
-  assert.match(text, '[gossip] peers');
-  const oneWay = { ...PEER_B, digest: 'equal', clockSkewSecs: 0, blocked: 'incoming' } as const;
-  const cluster = clusterHealthOf({ ...NODE_A, members: [oneWay] });
-  const degraded = statusText({ ...rest, cas: [], certificates: null, cluster }, 0);
-  assert.match(degraded, /^error: beta at http:\/\/b cannot call this node/m);
+  assert.match(text, /^cluster +unconfirmed, 1 of 2 nodes reachable\n +a node has just stopped/m);
   assert.not.match(text, /.{81}/);
 });
 

@@ -10,7 +10,7 @@ import { formatDetails } from '../../cli/search-results.ts';
 import { findServer, show } from '../../cli/server-command.ts';
 import { expiryText } from '../ca/cli/show.ts';
 import type { CaDetails } from '../ca/queries.ts';
-import { clusterProblemText, fetchCluster } from '../cluster/cli/status.ts';
+import { fetchCluster } from '../cluster/cli/status.ts';
 import { type Health, healthOf } from '../cluster/console/health.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
 import { backupText, coverageText, findingText, graceText, summarize } from './findings-text.ts';
@@ -31,7 +31,7 @@ export interface ServerStatus {
   /** Present if `certificates` is null because the count is not ready yet. */
   readonly unfinishedCounts?: true;
   readonly cluster: ClusterHealth | null;
-  /** Null from a server of an earlier release, or one that cannot check the caller's token. */
+  /** Null from a server that cannot check the caller's token. */
   readonly findings: readonly ShownFinding[] | null;
   /** As in `GET /admin/findings`. Each is absent if the server does not say. */
   readonly findingsAsOfMs?: FindingList['asOfMs'];
@@ -48,9 +48,8 @@ interface CertificateCounts {
   readonly valid: number;
   /** Those that expire within 7 days and are overdue for renewal. */
   readonly expiring: number;
-  /** As in the statistics. Both are null if the server is too old to count them. */
-  readonly overdue: number | null;
-  readonly missed: number | null;
+  readonly overdue: number;
+  readonly missed: number;
   /** Since midnight UTC. */
   readonly issuedToday: number;
   readonly failedToday: number;
@@ -104,12 +103,10 @@ async function fetchStatus(server: AdminServer, countWaitMs?: number): Promise<S
     if (status === 403 || (status === 503 && !ready)) return null;
     throw error;
   };
-  const unsupported = (error: unknown): null =>
-    error instanceof AdminFailure && error.status === 404 ? null : withheld(error);
   const list = await callRoute(server, 'GET /admin/ca', {}, 'items').catch(withheld);
   const items = list?.items ?? [];
   const cluster = await fetchClusterHealth(server).catch(withheld);
-  const found = await callRoute(server, 'GET /admin/findings', {}, 'findings').catch(unsupported);
+  const found = await callRoute(server, 'GET /admin/findings', {}, 'findings').catch(withheld);
   const findings = found?.findings ?? null;
   const counting = fetchCounts({ ...server, timeoutMs: countWaitMs }).catch(withheld);
   const certificates = await counting.catch((error) => {
@@ -120,10 +117,8 @@ async function fetchStatus(server: AdminServer, countWaitMs?: number): Promise<S
   const cas = items.map(({ id, name, isDefault, expiresMs, isRevoked, isRetired }) => {
     return { id, name, isDefault, expiresMs, isRevoked, isRetired };
   });
-  const hasError =
-    findings?.some(({ severity }) => severity === 'error') ?? looksBroken(cas, cluster);
   return {
-    healthy: ready && !hasError,
+    healthy: ready && findings?.some(({ severity }) => severity === 'error') === false,
     ready,
     reason: ready ? null : reason.replaceAll('\n', '; '),
     version: items[0]?.version ?? null,
@@ -139,18 +134,11 @@ async function fetchStatus(server: AdminServer, countWaitMs?: number): Promise<S
   };
 }
 
-/** The verdict on a server that returns no findings. */
-function looksBroken(cas: readonly CaStatus[], cluster: ClusterHealth | null): boolean {
-  const cannotIssue = (ca: CaStatus) =>
-    !ca.isRetired && (ca.isRevoked || ca.expiresMs <= Date.now());
-  return cas.some(cannotIssue) || cluster?.healthy === false;
-}
-
 async function fetchCounts(server: AdminServer): Promise<CertificateCounts> {
   const statistics = await callRoute(server, 'GET /admin/stats', {}, 'weeks');
-  const { valid, overdue = null, missed = null, weeks, days, countedMs } = statistics;
+  const { valid, overdue = 0, missed = 0, weeks, days, countedMs } = statistics;
   const { issued = 0, failed = 0 } = days.at(-1) ?? {};
-  const expiring = weeks[0]?.overdue ?? weeks[0]?.due ?? 0;
+  const expiring = weeks[0]?.overdue ?? 0;
   return { valid, expiring, overdue, missed, issuedToday: issued, failedToday: failed, countedMs };
 }
 
@@ -199,12 +187,10 @@ export function statusText(status: ServerStatus, nowMs: number): string {
     ['health', findings && `${summarize(findings)}${isRestricted ? ' that you can see' : ''}`],
     ['checks', coverageText({ asOfMs, unfinishedChecks }) ?? null],
   ]);
-  const problems = cluster?.problems.map((problem) => `\n${clusterProblemText(problem)}`) ?? [];
-  return summary + (findings?.map(findingText) ?? problems).join('');
+  return summary + (findings ?? []).map(findingText).join('');
 }
 
-function expiringText({ expiring, overdue, missed }: CertificateCounts): string {
-  if (overdue === null) return `${expiring} within 7 days and due for renewal`;
+function expiringText({ overdue, missed }: CertificateCounts): string {
   return `${overdue} overdue for renewal, ${missed} recently expired without renewal`;
 }
 

@@ -30,7 +30,6 @@ export function reportSurprises(
   output: Output | undefined,
   renewal: Predecessor | undefined,
 ): void {
-  // An older server does not send the subject.
   if (certificate.subject?.every((field) => !field.startsWith('CN '))) {
     const reason = "the profile or the CA's name constraints rule out a common name";
     warnIfGiven(values, context, ['common-name'], reason);
@@ -39,10 +38,7 @@ export function reportSurprises(
   warnOfChanges(context, certificate);
   if (!isOperatorManaged(renewal.account)) {
     const problem = 'the old certificate belongs to a client, so it still counts as unrenewed';
-    warn(context, {
-      problem,
-      fix: 'have that client renew it, or revoke it once it is out of use',
-    });
+    warn(context, { problem, fix: 'have that client renew it, or revoke it once it is unused' });
   }
   if (!values.has('days')) warnOfLifetime(context, renewal.old, certificate);
   reportUnchangedFile(values, context, renewal, output);
@@ -53,7 +49,6 @@ export function summaryOf(
   files: Files = [],
 ): string {
   const { serial = null, names, ignored, notBeforeMs, notAfterMs, ca, profile } = certificate;
-  // An older server does not send these.
   const { subject = [], keyUsages = [], extendedKeyUsages = [], added = [] } = certificate;
   return formatDetails([
     ['serial', serial],
@@ -72,12 +67,6 @@ export function summaryOf(
 
 /** Warns of what a renewal drops or widens. */
 function warnOfChanges(context: Context, { warnings }: Previewed): void {
-  if (warnings === undefined) {
-    warn(context, {
-      problem: 'this server is too old to report all that a renewal drops',
-      fix: 'compare the certificates yourself',
-    });
-  }
   for (const { message, fix } of printableData(warnings ?? [])) {
     warn(context, fix === null ? message : { problem: message, fix });
   }

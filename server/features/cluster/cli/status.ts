@@ -86,7 +86,7 @@ export function statusPage(status: ClusterStatus, paint: Paint): string {
     .join('\n');
 }
 
-export function clusterProblemText(problem: Problem): string {
+function clusterProblemText(problem: Problem): string {
   const { text: message, details = [] } = problem;
   const severity = isWarning(problem) ? 'warning' : 'error';
   const excerpt = details.flatMap((line) => wrapProse(line, WIDTH, '  '));

@@ -168,16 +168,10 @@ function outdatedSecret(subject: string, text: string, fix: string): Condition {
 }
 
 /** The next step for a removed or duplicate node. Undefined for any other node. */
-function isolationFix({
-  node,
-  ready,
-  reason,
-  removed,
-  isDuplicate,
-}: ClusterStatus): NextStep | undefined {
+function isolationFix({ node, ready, removed, isDuplicate }: ClusterStatus): NextStep | undefined {
   if (ready) return undefined;
   if (removed.includes(node)) return REMOVED_FIX;
-  return (isDuplicate ?? reportsDuplicate(reason)) ? { fix: DUPLICATE_FIX } : undefined;
+  return isDuplicate ? { fix: DUPLICATE_FIX } : undefined;
 }
 
 function unknownPeerState(status: ClusterStatus, url: string): NodeState {
