@@ -26,6 +26,8 @@ export interface Sql {
 
 export const PAGE_ITEMS = 50;
 export const MAX_ITEMS = 200;
+/** A search by pattern reads every name for each page, so many certificates need larger pages. */
+export const MAX_CERTIFICATES = 2_000;
 
 /** Lists of ids are padded to one of two lengths, so that there are few different statements. */
 const SHORT_LIST = 50;

@@ -3,7 +3,7 @@
 
 import { type DayRange, parseDays } from '../../core/lib/time.ts';
 import { wrap } from '../../io/printable.ts';
-import type { Page } from '../api/find.ts';
+import { MAX_CERTIFICATES, MAX_ITEMS, type Page } from '../api/find.ts';
 import type { Api } from '../api/route.ts';
 import { parseTimeParameter } from '../api/search.ts';
 import { type AdminApi, callRoute } from './admin-client.ts';
@@ -11,8 +11,6 @@ import { type Context, type OptionValues, textOption, UsageError } from './comma
 import { columns, definitions, WIDTH } from './layout.ts';
 import { findServer, show } from './server-command.ts';
 
-/** The server's maximum page size. */
-export const PAGE = 200;
 const LIMIT = 50;
 const MAX_LIMIT = 10_000;
 
@@ -57,7 +55,9 @@ export async function* fetchPages<Name extends Search>(
   let after: string | undefined;
   let left = limit;
   do {
-    const paging: object = { limit: Math.min(PAGE, left), after };
+    // Most searches need only their first page.
+    const size = name === 'GET /admin/certs' && after ? MAX_CERTIFICATES : MAX_ITEMS;
+    const paging: object = { limit: Math.min(size, left), after };
     const page = await callRoute(server, name, { ...query, ...paging }, 'items');
     yield page;
     left -= page.items.length;

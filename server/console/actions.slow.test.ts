@@ -1,9 +1,7 @@
 // What the console says about its actions in a real browser: when a response is lost, when the
 // session has ended, and when a result is shown only once. Skipped without Chromium.
 
-import { createServer, request, type ServerResponse } from 'node:http';
 import * as assert from 'uvu/assert';
-import { listen } from '../../io/http/listen.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { SHIPPED } from '../../tools/repo/testing/sources.ts';
 import { PAGES } from '../routes.ts';
@@ -11,8 +9,7 @@ import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
 import { UI } from './paths.ts';
 import { type Chromium, suiteInChromium } from './testing/chromium.ts';
-
-type Loss = (reply: ServerResponse) => void;
+import { find, type Loss, Visit } from './testing/visit.ts';
 
 const LOSSES: { readonly [name: string]: Loss } = {
   'a closed connection': (reply) => reply.destroy(),
@@ -31,102 +28,31 @@ interface Action {
   readonly isPreview: boolean;
 }
 
-/** A browser in front of one node, with a proxy between them. */
-class Visit {
-  readonly browser: Chromium;
-  readonly node: Member;
-  origin = '';
-  token = '';
-  /** Replaces the response to each action, which then does not reach the node. */
-  loss: Loss | undefined;
-  /** The latest action that the browser has sent. */
-  sent = '';
-  readonly proxy = createServer((message, reply) => {
-    const { method = 'GET', url, headers } = message;
-    if (method !== 'GET') this.sent = `${method} ${url}`;
-    if (method !== 'GET' && this.loss) return this.loss(reply);
-    const forwarded = request(this.node.url + url, { method, headers }, (response) => {
-      response.pipe(reply.writeHead(response.statusCode!, response.headers));
-    });
-    message.pipe(forwarded.on('error', () => reply.destroy()));
-  });
-
-  constructor(browser: Chromium, node: Member) {
-    this.browser = browser;
-    this.node = node;
-  }
-
-  async post(path: string, body: object = {}): Promise<{ readonly [member: string]: string }> {
-    const response = await this.node.admin(path, body);
-    assert.is(response.status, 200, await response.clone().text());
-    return (await response.json()) as Record<string, string>;
-  }
-
-  async open(page: string): Promise<void> {
-    await this.browser.goTo(this.origin + page);
-  }
-
-  async pressOn(selector: string): Promise<void> {
-    await this.browser.run(`${find(selector)}.focus()`);
-    await this.browser.press('Enter');
-  }
-
-  async fill(selector: string, text: string): Promise<void> {
-    await this.browser.run(`${find(selector)}.value = ${JSON.stringify(text)}`);
-  }
-
-  shows(selector: string, text: string): Promise<void> {
-    const isShown = `${find(selector)}?.checkVisibility()`;
-    return this.browser.until(`${isShown} && ${find(selector)}.innerText.includes("${text}")`);
-  }
-
-  async logIn(): Promise<void> {
-    await this.fill('[name=token]', this.token);
-    await this.pressOn('#login button');
-    await this.shows('.who', 'jane');
-  }
-
-  /** As a logout in another browser does. */
-  async endSession(): Promise<void> {
-    const headers = { Authorization: `Bearer ${this.token}`, 'Content-Type': 'application/json' };
-    const response = await fetch(`${this.node.url}/admin/session`, { method: 'DELETE', headers });
-    assert.is(response.status, 200);
-  }
-
-  /** Sends an action with its fields as they are, and as if its preview were shown. */
-  async submit({ form, button }: Action): Promise<void> {
-    await this.browser.run(`{
-      const form = ${find(form)};
-      form.closest('dialog')?.showModal();
-      form.noValidate = true;
-      form.querySelector('output')?.replaceChildren('preview');
-    }`);
-    await this.pressOn(button);
-  }
-}
-
-function find(selector: string): string {
-  return `document.querySelector(${JSON.stringify(selector)})`;
+/** Sends an action with its fields as they are, and as if its preview were shown. */
+async function submit(visit: Visit, { form, button }: Action): Promise<void> {
+  await visit.browser.run(`{
+    const form = ${find(form)};
+    form.closest('dialog')?.showModal();
+    form.noValidate = true;
+    form.querySelector('output')?.replaceChildren('preview');
+  }`);
+  await visit.pressOn(button);
 }
 
 async function withVisit(start: () => Promise<Chromium>, run: (visit: Visit) => Promise<void>) {
   const node = await Member.start({ directory: tempDir(), name: 'a' });
   const visit = new Visit(await start(), node);
   try {
-    visit.origin = `http://${await listen(visit.proxy, '127.0.0.1:0', 'listen_addr')}`;
+    await visit.listen();
     await run(visit);
   } finally {
-    visit.proxy.close().closeAllConnections();
-    await Promise.allSettled([visit.browser.close(), node.close()]);
+    await visit.close();
   }
 }
 
 function asAdministrator(start: () => Promise<Chromium>, run: (visit: Visit) => Promise<void>) {
   return withVisit(start, async (visit) => {
-    const jane = await visit.post('/admin/operators', { name: 'jane', role: 'administrator' });
-    visit.token = jane['token']!;
-    await visit.open(`${UI}/login`);
-    await visit.logIn();
+    await visit.logInAs({ name: 'jane', role: 'administrator' });
     await run(visit);
   });
 }
@@ -200,7 +126,7 @@ suiteInChromium('actions of the console', (test, start) => {
         await visit.open(page);
         for (const [name, loss] of Object.entries(LOSSES)) {
           Object.assign(visit, { loss, sent: '' });
-          await visit.submit(action);
+          await submit(visit, action);
           const selector = `:is(${form} [role=alert], #alert):not(:empty)`;
           await visit.shows(selector, 'response did not arrive');
           const alert = await browser.run<string>(`${find(selector)}.innerText`);
@@ -211,7 +137,7 @@ suiteInChromium('actions of the console', (test, start) => {
         visit.loss = undefined;
         if (call === LOG_IN) continue;
         await visit.endSession();
-        await visit.submit(action);
+        await submit(visit, action);
         await visit.shows('#login [role=alert]', 'the action was not carried out');
         await visit.logIn();
         assert.is(await browser.run('location.href'), visit.origin + page, call);

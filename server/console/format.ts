@@ -5,6 +5,7 @@ import { type Html, html } from './html.ts';
 
 const HOUR_MS = 3_600_000;
 const MAX_NAMES = 4;
+const NUMBERS = new Intl.NumberFormat('en');
 
 export function day(ms: number): Html {
   const text = new Date(ms).toISOString();
@@ -28,7 +29,7 @@ export function relative(ms: number, nowMs: number): Html {
 }
 
 export function number(count: number): string {
-  return count.toLocaleString('en');
+  return NUMBERS.format(count);
 }
 
 export function pluralize(count: number, noun: string): string {

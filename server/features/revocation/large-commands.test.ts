@@ -1,7 +1,6 @@
 // Commands that send or fetch their items in batches. If the server refuses any batch, the command
 // must fail. Run again, it must finish the job.
 
-import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
@@ -12,12 +11,7 @@ import { VOUCH_PAGE } from '../../../core/features/revocation/index-lines.ts';
 import { RECALL_PAGE } from '../../../core/features/revocation/recall.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { done, refusal } from '../../../core/runtime/result.ts';
-import { toPem } from '../../../io/pki/pem.ts';
-import { signCertificate } from '../../../io/pki/x509/certificate.ts';
 import { buildCrl } from '../../../io/pki/x509/crl.ts';
-import { subjectAltName } from '../../../io/pki/x509/extensions.ts';
-import { generateCaKey } from '../../../io/pki/x509/keys.ts';
-import { encodeName } from '../../../io/pki/x509/name.ts';
 import { withStub } from '../../../io/testing/builtin-stub.ts';
 import {
   assertSameList,
@@ -27,20 +21,20 @@ import {
   type Step,
 } from '../../../io/testing/parts.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import { PAGE } from '../../cli/search-results.ts';
+import { MAX_ITEMS } from '../../api/find.ts';
+import { AT_ONCE } from '../../cli/admin-client.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { Member } from '../../testing/member.ts';
-import { AT_ONCE } from './cli/bulk-revoke.ts';
 import { MAX_BATCH_LENGTH } from './import/importer.ts';
 import { knownIssuers } from './import/issuers.ts';
 import { CRL_REQUEST_MS, importCrlEntries } from './import/store.ts';
 import { verifyCrl } from './import/verify.ts';
 import { akamuAt, currentCrl } from './testing/commands.ts';
+import { importCertificates } from './testing/imported.ts';
 
 const test = suite('large commands');
 const directory = tempDir();
 const NOW_MS = Math.floor(Date.now() / 1000) * 1000;
-const { spki } = generateCaKey('ec:P-256', randomBytes).publicKey;
 let member: Member;
 
 test.before(async () => {
@@ -72,24 +66,6 @@ async function assertOnCrl(serials: readonly string[]): Promise<void> {
 function serialsIn(archive: string): readonly string[] {
   const lines = readFileSync(archive, 'utf8').trim().split('\n');
   return lines.map((line) => JSON.parse(line).serial).sort();
-}
-
-function certificate(serial: string, name: string): string {
-  const {
-    key,
-    certificate: { subject: issuer },
-  } = member.authority.issuer;
-  const extensions = [subjectAltName([{ type: 'dns', value: name }], 'critical')];
-  const period = { notBeforeMs: NOW_MS, notAfterMs: NOW_MS + DAY_MS };
-  const plan = {
-    serial: Buffer.from(serial, 'hex'),
-    issuer,
-    subject: encodeName({}),
-    spki,
-    extensions,
-    ...period,
-  };
-  return toPem('CERTIFICATE', signCertificate(plan, key));
 }
 
 async function listed(...filters: string[]): Promise<readonly string[]> {
@@ -217,12 +193,8 @@ test('an import of a CRL, which counts as evidence only after its last entry', a
 });
 
 test('a list, an export and a recall of certificates', async () => {
-  const serials = numberedIds(Math.max(PAGE, RECALL_PAGE) + 1, '0e');
-  const bundle = fileWith(
-    'bundle.pem',
-    serials.map((serial) => certificate(serial, 'a.test')).join(''),
-  );
-  await akamuAt(member, ['cert', 'import', bundle]);
+  const serials = numberedIds(Math.max(MAX_ITEMS, RECALL_PAGE) + 1, '0e');
+  await importCertificates(member, serials, () => 'a.test');
   assertSameList(await listed('--name', 'a.test'), serials, 'the list');
   const file = join(tempDir(), 'archive.jsonl');
   await withEachRefused(/^GET \/admin\/certs\?.*pem=true/, [
@@ -247,11 +219,7 @@ test('a list, an export and a recall of certificates', async () => {
 
 test('a revocation of more certificates than are sent at once', async () => {
   const serials = numberedIds(2 * AT_ONCE + 1, '0f');
-  const bundle = fileWith(
-    'bundle.pem',
-    serials.map((serial) => certificate(serial, 'b.test')).join(''),
-  );
-  await akamuAt(member, ['cert', 'import', bundle]);
+  await importCertificates(member, serials, () => 'b.test');
   const args = ['cert', 'revoke', '--name', 'b.test', '--yes'];
   let sent = 0;
   const refuseSome = (request: string) => {

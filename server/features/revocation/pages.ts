@@ -1,6 +1,6 @@
-// The list of recalls with their progress. Invariant: it can end a recall, but not start one.
+// The list of recalls with their progress. Never here: starting one (selection-pages.ts).
 
-import { renderCommand, renderDialog } from '../../console/controls.ts';
+import { renderDialog } from '../../console/controls.ts';
 import { badge, dateTime, day, mono, number } from '../../console/format.ts';
 import { heading, may, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
@@ -49,7 +49,7 @@ function recallsPage({ items }: { readonly items: readonly RecallItem[] }, viewe
   });
   const about =
     'A recall asks ACME clients to renew certificates now, and can revoke the old ones later. It cannot notify EST devices, workloads or people.';
-  const lead = html`${about} Start one with: ${renderCommand('akamu recall start')}`;
+  const lead = html`${about} To start one, <a href="${UI}/certificates">search for the certificates</a>.`;
   return html`${heading('Recalls', { lead })}
 <div id="live" data-live="${REFRESH_SECS}">
 ${rows.length === 0 ? empty('No recalls.') : renderTable(COLUMNS, rows)}

@@ -7,7 +7,13 @@ import { reasonName } from '../../../core/lib/revocation-reason.ts';
 import { pluralize } from '../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { formatSecond, printableData, quote, truncateList } from '../../../io/printable.ts';
-import { type AdminApi, AdminFailure, ignoring } from '../../cli/admin-client.ts';
+import {
+  type AdminApi,
+  AdminFailure,
+  callRoute,
+  ignoring,
+  inParallel,
+} from '../../cli/admin-client.ts';
 import { fetchFound } from '../../cli/search-results.ts';
 import type { LostPeriod } from '../certificates/api/schemas/certificates.ts';
 import { fetchLive } from '../certificates/cli/certificates.ts';
@@ -159,10 +165,18 @@ export async function sameKeyWarnings(
   try {
     const items = await certificates;
     const selected = new Set(items.map(({ serial }) => serial));
-    for (const key of keyFilters(items)) {
+    const byKey = Map.groupBy(items, ({ key }) => key);
+    await inParallel(keyFilters(items), async (key) => {
+      // Counting is much faster than listing, and most keys are in no other certificate.
+      const { total } = await callRoute(api, 'GET /admin/certs', { key, limit: 1, total: true });
+      if (
+        total?.count === key.split(',').flatMap((each) => byKey.get(each)).length &&
+        !total.isCapped
+      )
+        return;
       const found = await fetchLive(api, { key }, Infinity);
       others.push(...found.items.filter(({ serial }) => !selected.has(serial)));
-    }
+    });
   } catch (error) {
     if (!(error instanceof AdminFailure)) throw error;
     return [withContext('cannot list the other certificates with a compromised key', error)];

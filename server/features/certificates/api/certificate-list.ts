@@ -2,9 +2,9 @@
 // Invariant: the caller's CAs are part of the search, so they apply to every form of the answer.
 
 import type { Answer } from '../../../api/answer.ts';
-import type { Page } from '../../../api/find.ts';
+import { MAX_CERTIFICATES, type Page } from '../../../api/find.ts';
 import type { ServerSide } from '../../../api/route.ts';
-import { found } from '../../../api/search.ts';
+import { found, PAGING } from '../../../api/search.ts';
 import { optionalFlag } from '../../../api/shape.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
 import { type Export, exportCertificates, MAX_EXPORTED } from '../queries/certificate-export.ts';
@@ -28,6 +28,8 @@ export interface CertificateList extends Page<CertificateItem> {
 
 /** Members of the query of `GET /admin/certs`. */
 export const LIST_OPTIONS = {
+  ...PAGING,
+  limit: { ...PAGING.limit, max: MAX_CERTIFICATES },
   format: {
     type: 'text',
     optional: true,

@@ -6,7 +6,7 @@ import { serialDigits } from '../../../../core/lib/serial.ts';
 import type { Refusal } from '../../../../core/runtime/result.ts';
 import { loadRecords } from '../../../api/find.ts';
 import { OutOfScope, route } from '../../../api/route.ts';
-import { found, notFound, PAGING, parsePaging, parseTimeParameter } from '../../../api/search.ts';
+import { found, notFound, parsePaging, parseTimeParameter } from '../../../api/search.ts';
 import { badField } from '../../../api/shape.ts';
 import { findRevoker } from '../../audit/queries.ts';
 import { findAuthority, issuerStandings } from '../../ca/issuers.ts';
@@ -40,7 +40,7 @@ export const CERTIFICATE_ROUTES = [
     warning: ({ journal }) => journal.losses.searchWarning(),
     description: 'Search certificates, latest expiry first.',
     returns: CERTIFICATE_LIST,
-    query: { ...CERTIFICATE_QUERY, ...PAGING, ...LIST_OPTIONS },
+    query: { ...CERTIFICATE_QUERY, ...LIST_OPTIONS },
     run: async ({ caller: { cas }, node, query, server }) => {
       const { endsAfter, endsBefore, issuedAfter, issuedBefore, ...rest } = query;
       const serial = query.serial && serialDigits(query.serial);

@@ -131,8 +131,7 @@ async function latestFor(server: AdminServer, name: string, context: Context) {
 export async function fetchLive(api: AdminApi, query: Query, limit: number) {
   const inState = (state: 'valid' | 'untrusted') =>
     fetchFound(api, 'GET /admin/certs', { ...query, state }, limit);
-  const valid = await inState('valid');
-  const untrusted = await inState('untrusted');
+  const [valid, untrusted] = await Promise.all([inState('valid'), inState('untrusted')]);
   return { items: [...valid.items, ...untrusted.items], next: valid.next ?? untrusted.next };
 }
 

@@ -4,7 +4,12 @@
 import { distinctExplanations, withContext } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printableData, truncateList } from '../../../../io/printable.ts';
-import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import {
+  AdminFailure,
+  type AdminServer,
+  callRoute,
+  inParallel,
+} from '../../../cli/admin-client.ts';
 import {
   type Context,
   EXIT,
@@ -36,7 +41,6 @@ import { isUnlisted, revokeCertificate, warnOfSameKey } from './revoke.ts';
 
 type Failure = { readonly serial: string; readonly error: AdminFailure };
 
-export const AT_ONCE = 8;
 const MAX_HOLDERS = 5;
 
 /** Revokes the given certificate, or all matching ones after a preview and confirmation. */
@@ -126,23 +130,19 @@ async function revokeFound(
   const holders = new Map<string, Set<string>>();
   const failed: Failure[] = [];
   const unlisted: Failure[] = [];
-  const bodies = action.bodies(items.map(({ serial }) => serial)).values();
-  const work = async (): Promise<void> => {
-    for (const body of bodies) {
-      const { serial } = body;
-      try {
-        const response = await callRoute(server, 'POST /admin/revoke', body);
-        revoked.push(serial);
-        const { names = [], ...holder } = printableData(response);
-        const access = accessLines(holder).join('\n');
-        if (access) holders.getOrInsert(access, new Set()).add(names[0] ?? serial);
-      } catch (error) {
-        if (!(error instanceof AdminFailure)) throw error;
-        (isUnlisted(error) ? unlisted : failed).push({ serial, error });
-      }
+  await inParallel(action.bodies(items.map(({ serial }) => serial)), async (body) => {
+    const { serial } = body;
+    try {
+      const response = await callRoute(server, 'POST /admin/revoke', body);
+      revoked.push(serial);
+      const { names = [], ...holder } = printableData(response);
+      const access = accessLines(holder).join('\n');
+      if (access) holders.getOrInsert(access, new Set()).add(names[0] ?? serial);
+    } catch (error) {
+      if (!(error instanceof AdminFailure)) throw error;
+      (isUnlisted(error) ? unlisted : failed).push({ serial, error });
     }
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  });
   for (const { serial, error } of failed.slice(0, PREVIEW))
     printError(context, withContext(serial, error));
   if (failed.length > PREVIEW) printError(context, `and ${failed.length - PREVIEW} more`);

@@ -35,7 +35,7 @@ export function newCa(nowMs: number): OpenedCa {
 }
 
 export const CA = newCa(NOW_MS);
-const { spki } = generateCaKey('ec:P-256', randomBytes).publicKey;
+export const SPKI = generateCaKey('ec:P-256', randomBytes).publicKey.spki;
 
 /** As PEM, for /CN=a. */
 export function leaf(serial: string, { names = ['a.test'], ...changes }: LeafChanges = {}): string {
@@ -46,7 +46,7 @@ export function leaf(serial: string, { names = ['a.test'], ...changes }: LeafCha
     subject: encodeName({ commonName: 'a' }),
     notBeforeMs: NOW_MS - DAY_MS,
     notAfterMs: EXPIRY_MS,
-    spki,
+    spki: SPKI,
     extensions: [subjectAltName(sans, 'not critical')],
   };
   return toPem('CERTIFICATE', signCertificate({ ...plan, ...changes }, CA.issuer.key));
