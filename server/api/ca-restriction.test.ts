@@ -240,10 +240,11 @@ async function checkPages(
     const isOpen = READS.includes(`GET ${route.path}`);
     const statuses = new Set<number>();
     const pattern = UI + page.path.replace('*', /\{\w+\}/.exec(route.path)?.[0] ?? '');
-    const queries =
+    const filters =
       isOpen && withFilters
         ? queriesOf(route, samples).filter((each) => each !== 'format=csv')
-        : [''];
+        : [page.load ? 'source=all' : ''];
+    const queries = page.load ? filters.map((each) => `${each}&reason=1`) : filters;
     for (const path of pathsOf(pattern, samples)) {
       for (const query of queries) {
         const { status, text } = await operator.call('GET', `${path}?${query}`);

@@ -192,6 +192,13 @@ function answers(t: string): readonly unknown[] {
     list({ ...common, kid: t, accounts: 2, grants: [t], profile: t }),
     list({ node: t, line: 1, event: { at: t, event: t, by: t, [t]: t } }),
     list({ ...common, atMs: 1, total: 2, waiting: 1, replaced: 1, revoked: 0 }),
+    {
+      ...{ ...list(certificate), question: t, path: t, name: t, bodies: [{ serial: t }] },
+      warnings: [
+        { problem: t, fix: t, command: t, details: [t] },
+        { problem: t, missed: [certificate], search: { exactName: t } },
+      ],
+    },
     { operators: [{ ...common, name: t, role: t, status: 'active', createdBy: t }] },
     { shared: [{ section: t, key: t, values: [t], description: t }] },
     {

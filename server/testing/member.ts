@@ -8,6 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createResolver } from '../../io/dns/resolver.ts';
 import { processSampler } from '../../io/process-sampler.ts';
+import type { Reader } from '../../io/store/reader.ts';
 import { textLog } from '../../io/testing/logs.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
@@ -138,6 +139,10 @@ export class Member {
     const view = this.engine.operator();
     if (view === 'stopped') throw new Error(view);
     return view.cluster!.descriptor.node;
+  }
+
+  get reader(): Reader {
+    return this.#server.node.reader;
   }
 
   /** The ACME listener. `url` is that of the admin listener. */

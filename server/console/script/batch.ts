@@ -6,8 +6,8 @@ import { element, type Json, send } from './main.ts';
 
 /** `data-batch` has one as JSON. */
 interface Batch {
-  readonly call: string;
-  /** The requests that are left. */
+  readonly path: string;
+  /** The POST requests that are left. */
   bodies: readonly Json[];
   /** The number of certificates, and how many of them the server has confirmed. */
   readonly total: number;
@@ -17,7 +17,8 @@ interface Batch {
   readonly link: readonly [text: string, href: string];
 }
 
-const AT_ONCE = 6;
+/** A browser has six connections to a host, and other pages need some. */
+const AT_ONCE = 4;
 const SAVE_MS = 500;
 
 const region = document.getElementById('batches')!;
@@ -61,7 +62,7 @@ async function run(notice: HTMLElement, key: string, batch: Batch): Promise<void
   let isStopped = false;
   const work = async (): Promise<void> => {
     for (const body of queue) {
-      const { answer, failure } = await send(batch.call, body, 'batch');
+      const { answer, failure } = await send(`POST ${batch.path}`, body, 'batch');
       if (failure) problems.add([failure.text, failure.command].filter(Boolean).join(': '));
       else confirm(answer, body);
       isStopped ||= failure?.isRefusal === false;

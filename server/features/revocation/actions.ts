@@ -43,7 +43,7 @@ export function revocationOf(reason: number) {
 
 export function recallOf(options: RecallOptions, nowMs: number) {
   const { reason, explanation, revokeInDays, revokeReplaced } = options;
-  const name = options.name ?? `recall-${formatSecond(nowMs).replace(/\D/g, '')}`;
+  const name = options.name ?? `recall-${formatSecond(nowMs).replace(/^\d\d|\D/g, '')}`;
   const deadlineMs = revokeInDays === undefined ? undefined : nowMs + revokeInDays * DAY_MS;
   const revokeAt = deadlineMs === undefined ? undefined : new Date(deadlineMs).toISOString();
   const when = [

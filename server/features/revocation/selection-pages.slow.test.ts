@@ -10,7 +10,7 @@ import { UI } from '../../console/paths.ts';
 import { type Chromium, suiteInChromium } from '../../console/testing/chromium.ts';
 import { find, Visit } from '../../console/testing/visit.ts';
 import { Member } from '../../testing/member.ts';
-import { akamuAt, currentCrl } from './testing/commands.ts';
+import { akamuAt, currentCrl, runRecallJob } from './testing/commands.ts';
 import { importCertificates } from './testing/imported.ts';
 
 const ALL = numberedIds(300, '0a');
@@ -113,7 +113,7 @@ suiteInChromium('an incident in the console', (test, start) => {
         '99',
         '--json',
       ];
-      assert.is(JSON.parse(await akamuAt(visit.node, audit)).items.length, 60);
+      assert.is((await akamuAt(visit.node, audit)).trim().split('\n').length, 60);
 
       await preview(visit, 'revoke', '*.dmz.test');
       await visit.shows('#selection', 'Permanently revoke 1 certificate?');
@@ -133,7 +133,8 @@ suiteInChromium('an incident in the console', (test, start) => {
       await visit.pressOn('[data-batch]');
       await visit.shows('#batches', 'Finished: 60 of 60 certificates recalled as incident.');
       assertSameList(await recalled(other, 'incident'), HIT, 'the recall');
-      await assertOnCrl(other, HIT);
+      await runRecallJob(other);
+      await assertOnCrl(visit.node, HIT);
       assert.equal(visit.browser.troubles, []);
     }));
 
@@ -170,7 +171,6 @@ suiteInChromium('an incident in the console', (test, start) => {
       await visit.pressOn('#batches button');
       await visit.shows('#batches label', '30 of 60');
       await visit.browser.until(`Object.values(localStorage)[0].includes('"done":30')`);
-      visit.proxy.closeAllConnections();
       await visit.open(`${UI}/accounts`);
       await visit.shows('#batches', 'at least 30 of 60');
 

@@ -79,7 +79,7 @@ function previewPage(verb: string, preview: Preview, viewer: Viewer): Html {
   const { items, warnings, question, path, bodies, name } = preview;
   const search = `/certificates?${filtersOf(viewer.query)}`;
   const batch = {
-    call: `POST ${path}`,
+    path,
     bodies,
     total: items.length,
     done: 0,
@@ -87,14 +87,14 @@ function previewPage(verb: string, preview: Preview, viewer: Viewer): Html {
     link:
       name === undefined ? ['Open the search', UI + search] : ['Open the recalls', `${UI}/recalls`],
   };
-  const lead =
-    'Only the listed certificates are affected, and not those issued later. Revoked ones are left out.';
-  const selection = html`<div id="selection"><p><b>${question}</b></p><p class="note">${lead}</p>
-<p class="acts"><button class="grave" data-batch="${JSON.stringify(batch)}">${verb} ${pluralize(items.length, 'certificate')}</button> <a class="button" href="${UI}${search}">Cancel</a></p>
+  const selection = html`<div id="selection"><p><b>${question}</b></p>
+<p class="note">This affects exactly the certificates below. Matches that are already revoked are left out.</p>
+<p class="acts"><button class="grave" data-batch="${JSON.stringify(batch)}">${verb} ${pluralize(items.length, 'certificate')}</button>
+<a class="button" href="${UI}${search}">Cancel</a></p>
 ${pagesOf(items, viewer)}</div>`;
   return html`${heading(`${verb} certificates`, { parent: [search, 'Certificates'] })}
 ${warnings.map((warning) => renderWarning(warning, viewer))}
-${items.length === 0 ? empty(`No certificate matches that is left to ${verb.toLowerCase()}.`) : selection}`;
+${items.length === 0 ? empty(`None of the matches is left to ${verb.toLowerCase()}.`) : selection}`;
 }
 
 /** All pages are in the document, because a second search could find other certificates. */
@@ -107,7 +107,8 @@ function pagesOf(items: readonly CertificateItem[], viewer: Viewer): Html {
     const end = Math.min(items.length, at + PAGE_ROWS);
     return [String(at), `${number(at + 1)} to ${number(end)}`] as const;
   });
-  const pager = html`<p class="acts pager"><button data-turn="-1">Previous page</button> <label>Showing ${renderSelect('page', ranges, null)}</label> <button data-turn="1">Next page</button></p>`;
+  const pager = html`<p class="acts pager"><button data-turn="-1">Previous page</button>
+<label>Showing ${renderSelect('page', ranges, null)}</label> <button data-turn="1">Next page</button></p>`;
   const pages = starts.map((at) => {
     const table = certificateTable(items.slice(at, at + PAGE_ROWS), viewer);
     return html`<div data-page${at === 0 ? undefined : html` hidden`}>${table}</div>`;
@@ -119,10 +120,11 @@ function renderWarning(warning: Warning, viewer: Viewer): Html {
   const { problem, fix, command, details, missed, search } = warning;
   const terms = [...viewer.query].filter(([name]) => Object.hasOwn(TERMS, name));
   const query = new URLSearchParams([...Object.entries(search ?? {}), ...terms]);
-  const link = html`<a href="${UI}${viewer.path}?${query.toString()}" target="_blank">Preview all with ${query.has('key') ? 'a compromised key' : 'exactly this name'}</a>, in a new tab.`;
-  const isCut = missed !== undefined && missed.length > PREVIEW;
+  const all = query.has('key') ? 'a compromised key' : 'exactly this name';
+  const link = html`<a href="${UI}${viewer.path}?${query.toString()}" target="_blank">Preview all with ${all}</a>, in a new tab.`;
+  const table = missed && certificateTable(missed.slice(0, PREVIEW), viewer);
   return html`<div class="notice warn"><b>${capitalized(problem)}.</b>
 <span class="detail">${search ? link : fix && renderFix(fix, command)}</span>
 ${details && html`<pre tabindex="0">${details.join('\n')}</pre>`}
-${missed && html`<details><summary>Show ${isCut ? `the first ${PREVIEW}` : 'them'}</summary>${certificateTable(missed.slice(0, PREVIEW), viewer)}</details>`}</div>`;
+${missed && html`<details><summary>Show ${missed.length > PREVIEW ? `the first ${PREVIEW}` : 'them'}</summary>${table}</details>`}</div>`;
 }

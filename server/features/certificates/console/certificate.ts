@@ -155,7 +155,7 @@ function revocation(certificate: CertificateDetails, others: SameHolder | undefi
     kind: 'destructive',
     button: isRevoked ? 'Report key compromise' : 'Revoke',
     title: `${isRevoked ? 'Report the compromised key of' : 'Revoke'} the certificate for ${namesText(shownNames(certificate))}?`,
-    text: html`${isRevoked ? 'Its key will be blocked for new certificates and accounts.' : effect} You cannot undo this.${renderHolderNotes(others)}`,
+    text: html`${isRevoked ? 'Its key will be blocked for new certificates and accounts.' : effect} You cannot undo this.${isRevoked ? undefined : renderHolderNotes(others)}`,
     call: 'POST /admin/revoke',
     fields: html`<input type="hidden" name="serial" value="${serial}">
 <label>Reason ${renderSelect('reason:integer', isRevoked ? REASONS.slice(1, 2) : REASONS, '0')}</label>`,

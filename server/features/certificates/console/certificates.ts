@@ -73,8 +73,9 @@ export function certificatesPage(found: CertificateList, viewer: Viewer, caList?
     rowOf(item, viewer),
   );
   const search = new URLSearchParams([...query].filter(([name]) => !PAGING.includes(name)));
-  const isSelectable = hasFilter(search) && !viewer.invalid && found.items.length > 0;
-  const actions = html`${viewer.invalid ? undefined : exportLink(search)} ${isSelectable ? searchDialogs(viewer, search) : undefined} ${manualDialogs(cas, viewer)}`;
+  const isSelectable = hasFilter(search) && found.items.length > 0;
+  const forMatches = html`${exportLink(search)} ${isSelectable ? searchDialogs(viewer, search) : undefined}`;
+  const actions = html`${viewer.invalid ? undefined : forMatches} ${manualDialogs(cas, viewer)}`;
   return html`${heading('Certificates', { actions })}
 ${filters(viewer, query)}
 ${totalOf(found)}${suggestions(found, viewer)}${macAddressHint(found, query)}

@@ -14,12 +14,10 @@ import {
 } from '../../../../io/pki/x509/extension-reader.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { adminConfig, type CommandRun, runCommand } from '../../../cli/testing/command.ts';
-import { openReader } from '../../../node/store.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
-import { databaseConfig } from '../../../testing/config.ts';
 import { Member } from '../../../testing/member.ts';
 import { isWithdrawn } from '../own-revocation.ts';
-import { recallTask } from '../recall-job.ts';
+import { runRecallJob } from '../testing/commands.ts';
 
 const HOUR_MS = 3_600_000;
 const directory = tempDir();
@@ -83,15 +81,6 @@ function listLengths(recall: string): Promise<number[]> {
   return Promise.all(lengths);
 }
 
-/** Runs the lease holder's job, as if this much time had passed. */
-async function onDuty(aheadMs = 0): Promise<void> {
-  const reader = openReader(databaseConfig(`sqlite://${directory}/a.db`));
-  const node = member.engine.operator();
-  if (node === 'stopped') throw new Error(node);
-  await recallTask(reader, aheadMs).run(node);
-  await reader.close();
-}
-
 test('invalid input is a usage error, and an empty selection is reported', async () => {
   for (const [args, expected] of [
     [['cert', 'list', '--progress', 'waiting'], /--progress needs --recall/],
@@ -123,15 +112,15 @@ test('each recalled certificate is revoked some time after it is replaced', asyn
   assert.equal(await standing(), { r1: [2, 0, 0, 2] });
   assert.equal(await listLengths('r1'), [2, 0, 0]);
   await issue('twin');
-  await onDuty();
+  await runRecallJob(member);
   assert.equal(await standing(), { r1: [2, 0, 0, 2] }, 'one of two hosts still has the old one');
   await issue('twin');
-  await onDuty();
+  await runRecallJob(member);
   assert.equal(await standing(), { r1: [0, 2, 0, 2] });
   assert.equal(await listLengths('r1'), [0, 2, 0]);
-  await onDuty(HOUR_MS - 60_000);
+  await runRecallJob(member, HOUR_MS - 60_000);
   assert.equal(await standing(), { r1: [0, 2, 0, 2] }, 'servers take up the new one');
-  await onDuty(HOUR_MS);
+  await runRecallJob(member, HOUR_MS);
   assert.equal(await standing(), { r1: [0, 2, 2, 2] });
   assert.match((await akamu('cert', 'list', '--state', 'valid')).out, /twin[\s\S]*twin/);
 });
@@ -143,10 +132,10 @@ test('a host that has yet to renew keeps its certificate when that of its twin i
   assert.is((await akamu(...start)).code, 0);
   await issue('pair');
   assert.is((await akamu('revoke', items[0].serial)).code, 0);
-  await onDuty();
+  await runRecallJob(member);
   assert.equal((await standing())['r0'], [1, 0, 1, 2]);
   await issue('pair');
-  await onDuty();
+  await runRecallJob(member);
   assert.equal((await standing())['r0'], [0, 1, 1, 2]);
 });
 
@@ -157,7 +146,7 @@ test("a host's second renewal does not count as its twin's", async () => {
   assert.is((await akamu(...start)).code, 0);
   const { pem } = await client.certificate([member], name);
   await client.certificate([member], name, { replaces: renewalIdOf(pem) });
-  await onDuty();
+  await runRecallJob(member);
   assert.equal((await standing())['r6'], [2, 0, 0, 2]);
 });
 
@@ -165,10 +154,10 @@ test('unreplaced certificates are revoked at the deadline, unless the recall is 
   const since = new Date(Date.now() - HOUR_MS).toISOString();
   const start = ['recall', 'start', '--name', 'other', '--issued-after', since, '--revoke-in', '3'];
   assert.is((await akamu(...start, '--as', 'r2', '--yes')).code, 0);
-  await onDuty(2 * DAY_MS);
+  await runRecallJob(member, 2 * DAY_MS);
   assert.equal((await standing())['r2'], [1, 0, 0, 1]);
   assert.match((await akamu('recall', 'end', 'r2')).out, /^1 certificate no longer recalled$/m);
-  await onDuty(4 * DAY_MS);
+  await runRecallJob(member, 4 * DAY_MS);
   assert.equal((await standing())['r2'], [1, 0, 0, 1]);
   assert.match((await akamu('recall', 'list')).out, /^r2 .* ended$/m);
   assert.match((await akamu('recall', 'end', 'r2')).out, /^0 certificates no longer recalled$/m);
@@ -176,7 +165,7 @@ test('unreplaced certificates are revoked at the deadline, unless the recall is 
   assert.is(mistyped.code, 1);
   assert.match(mistyped.err, /recall not found; check the name with: akamu recall list/);
   assert.is((await akamu(...start, '--as', 'r3', '--yes')).code, 0);
-  await onDuty(4 * DAY_MS);
+  await runRecallJob(member, 4 * DAY_MS);
   assert.equal((await standing())['r3'], [0, 0, 1, 1]);
 });
 
@@ -189,7 +178,7 @@ test('if a node dies while ending a recall, another finishes the job', async () 
   // The node got only this far: no certificate has been updated.
   await node.command({ kind: 'end-recall', recall: 'r7', serials: [], isWhole: true });
   assert.match((await akamu('recall', 'list')).out, /^r7 .* ending$/m);
-  await onDuty(DAY_MS);
+  await runRecallJob(member, DAY_MS);
   assert.match((await akamu('recall', 'list')).out, /^r7 +0 +0 +0 +2 +ended$/m);
 });
 
@@ -231,7 +220,7 @@ test('the question and the list fit a terminal of 80 columns', async () => {
   const [question = ''] = questions;
   assert.match(question, /: $/);
   const { out } = await akamu('recall', 'list');
-  assert.match(out, /^recall-\d{14} +1 +0 +0 +1 +on renewal or \d{4}-\d\d-\d\d$/m);
+  assert.match(out, /^recall-\d{12} +1 +0 +0 +1 +on renewal or \d{4}-\d\d-\d\d$/m);
   for (const line of [...question.split('\n'), ...out.split('\n')]) {
     assert.ok(line.length <= 80, line);
   }

@@ -107,7 +107,8 @@ test("the API's response and the console's page name them too", async () => {
   const response = await fetch(`${node.url}/admin/revoke`, { method: 'POST', headers, body });
   const { items, command } = JSON.parse(await response.text()).sameKey;
   assert.equal([items.length, items[0].names], [1, ['mail.test']]);
-  for (const text of ['mail.test', command]) assert.match(await page(), text);
+  for (const text of ['mail.test', `name="key" value="${items[0].key}"`])
+    assert.match(await page(), text);
   await shell(node, command);
   assert.not.match(await page(), 'compromised key');
 });

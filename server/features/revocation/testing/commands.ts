@@ -5,6 +5,7 @@ import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { AdminFailure } from '../../../cli/admin-client.ts';
 import { adminConfig, runCommand } from '../../../cli/testing/command.ts';
 import type { Member } from '../../../testing/member.ts';
+import { recallTask } from '../recall-job.ts';
 
 const directory = tempDir();
 
@@ -32,4 +33,11 @@ export async function akamuAt(
 export async function currentCrl({ acmeUrl }: Member): Promise<RevocationList> {
   const response = await fetch(`${acmeUrl}/ca/crl`);
   return parseCrl(new Uint8Array(await response.arrayBuffer()));
+}
+
+/** Runs the job once, as if `aheadMs` had passed. */
+export async function runRecallJob({ engine, reader }: Member, aheadMs = 0): Promise<void> {
+  const node = engine.operator();
+  if (node === 'stopped') throw new Error(node);
+  await recallTask(reader, aheadMs).run(node);
 }
