@@ -233,6 +233,7 @@ async function checkReads(
 async function checkPages(
   operator: RestrictedOperator,
   samples: Loose,
+  role: Role,
   withFilters: boolean,
 ): Promise<void> {
   for (const page of PAGES) {
@@ -253,7 +254,9 @@ async function checkPages(
         statuses.add(status);
       }
     }
-    const wanted = isOpen ? 200 : page.path === '/' ? 303 : 403;
+    // No restricted operator may recall.
+    const isDenied = page.path === '/recall' || (page.path === '/revoke' && role === 'auditor');
+    const wanted = isOpen && !isDenied ? 200 : page.path === '/' ? 303 : 403;
     assert.ok(
       statuses.has(wanted) && (isOpen || statuses.size === 1),
       `${page.path}: ${[...statuses]}`,
@@ -343,6 +346,7 @@ for (const [layout, searcher] of LAYOUTS) {
         await checkPages(
           new RestrictedOperator(twins, { cookie }, secrets),
           samples,
+          role,
           role === searcher,
         );
       }

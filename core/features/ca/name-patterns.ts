@@ -13,7 +13,7 @@ interface Pattern {
 const COMPILED = new WeakMap<readonly string[], readonly Pattern[]>();
 
 /** An escape, a class or one character, with its quantifier. */
-const TOKEN = /(?:\\.|\[(?:\\.|[^\]\\])*\]|.)(?:[*+?]|\{[\d,]+\})*/gsu;
+const TOKEN = /(?:\\.|\[(?:\\.|[^\]\\])*\]?|.)(?:[*+?]|\{[\d,]+\})*/gsu;
 /** A token that does not match exactly one character. */
 const VARIABLE = /^[()]|(?<!^\\)[*+?}]$/;
 /** Backreferences, word boundaries and escapes of several characters. */

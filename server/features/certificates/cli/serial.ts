@@ -31,7 +31,7 @@ export async function resolveTarget(
   context: Context,
 ): Promise<Target> {
   const file = operatorPath(context, text);
-  if (/^[^/]+@[^/]+$/.test(text) && !existsSync(file)) {
+  if (/^[^/@]+@[^/]+$/.test(text) && !existsSync(file)) {
     const fix = `to select certificates by address, use --exact-name ${shellWord(text)} with akamu cert list or akamu cert revoke`;
     throw new UsageError({ problem: `${quote(text)} is no serial number or file`, fix });
   }

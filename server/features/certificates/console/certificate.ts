@@ -150,12 +150,13 @@ function revocation(certificate: CertificateDetails, others: SameHolder | undefi
       : `Clients that check the CRL or OCSP will reject it${issued}.${warning}`;
   // Key compromise is the only reason that can replace another.
   const isRevoked = state === 'revoked';
+  const notes = isRevoked ? undefined : renderHolderNotes(others);
   return renderDialog({
     id: 'revoke',
     kind: 'destructive',
     button: isRevoked ? 'Report key compromise' : 'Revoke',
     title: `${isRevoked ? 'Report the compromised key of' : 'Revoke'} the certificate for ${namesText(shownNames(certificate))}?`,
-    text: html`${isRevoked ? 'Its key will be blocked for new certificates and accounts.' : effect} You cannot undo this.${isRevoked ? undefined : renderHolderNotes(others)}`,
+    text: html`${isRevoked ? 'Its key will be blocked for new certificates and accounts.' : effect} You cannot undo this.${notes}`,
     call: 'POST /admin/revoke',
     fields: html`<input type="hidden" name="serial" value="${serial}">
 <label>Reason ${renderSelect('reason:integer', isRevoked ? REASONS.slice(1, 2) : REASONS, '0')}</label>`,
