@@ -1,6 +1,7 @@
 // Shared by all searches: cursor pagination, and loading the records that a search found.
 // Invariant: every value is a bound parameter, because readers cache each prepared statement.
 
+import { domainToUnicode } from 'node:url';
 import type { StoredRecord } from '../../core/crdt/record.ts';
 import type { Reader, Rows } from '../../io/store/reader.ts';
 import { type Cell, rowToRecord } from '../../io/store/row.ts';
@@ -156,4 +157,9 @@ export function paddedChunks(texts: readonly string[]): readonly (readonly strin
 /** `?, ?, ?` for the values of one part. */
 export function placeholders(part: readonly Cell[]): string {
   return part.map(() => '?').join(', ');
+}
+
+/** Domains are stored in A-labels, and people search for them in U-labels (RFC 5890). */
+export function withULabels(text: string): string {
+  return text.replace(/\bxn--[a-z\d-]+/g, (label) => domainToUnicode(label) || label);
 }

@@ -55,8 +55,9 @@ export async function* fetchPages<Name extends Search>(
   let after: string | undefined;
   let left = limit;
   do {
-    // Most searches need only their first page.
-    const size = name === 'GET /admin/certs' && after ? MAX_CERTIFICATES : MAX_ITEMS;
+    // Most searches need only their first page, and a page with PEM is large enough.
+    const isLong = name === 'GET /admin/certs' && after !== undefined && !('pem' in query);
+    const size = isLong ? MAX_CERTIFICATES : MAX_ITEMS;
     const paging: object = { limit: Math.min(size, left), after };
     const page = await callRoute(server, name, { ...query, ...paging }, 'items');
     yield page;

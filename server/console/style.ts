@@ -58,6 +58,7 @@ nav span { margin: 1rem .6rem .2rem; font-size: .75rem; font-weight: 600; color:
 .shell main { grid-area: main; width: 100%; max-width: 96rem; min-width: 0; margin: 0; padding: 1.4rem 1.75rem 3rem; }
 .heading { display: flex; flex-wrap: wrap; align-items: center; justify-content: space-between; gap: .6rem 1.5rem; margin-bottom: 1rem; }
 .heading > :first-child { flex: 1 1 14rem; min-width: 0; }
+.heading > :has(.parent) { flex-basis: auto; }
 .heading.section { margin: 1.6rem 0 .6rem; }
 .heading h2, .heading > .acts { margin: 0; }
 .parent::before { content: "‹ "; }
@@ -202,11 +203,11 @@ th { font-size: .8rem; font-weight: 600; color: var(--soft); }
 td { border-top: 1px solid var(--line); }
 td b { font-weight: 600; }
 tbody tr:hover { background: var(--hover); }
-.table :is(.wide, .cut, .wrap) { min-width: 9rem; white-space: normal; overflow-wrap: anywhere; }
-.cards .wrap:first-child { width: 50%; }
+.table .wrap { min-width: 9rem; white-space: normal; overflow-wrap: anywhere; }
+.cards .wrap:first-child { min-width: 14rem; }
 .cards .wrap:first-child .detail { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; overflow: hidden; }
 .table .end { text-align: right; font-variant-numeric: tabular-nums; }
-.detail.recall { width: 12rem; max-width: 100%; font-size: .8rem; white-space: normal; }
+td .detail.status { font-size: .8rem; white-space: normal; }
 td > div > .acts { flex-wrap: nowrap; margin: 0; }
 .field, .token { display: inline-block; max-width: 100%; }
 .field { margin-right: .6rem; }

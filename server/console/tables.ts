@@ -8,14 +8,14 @@ import { type Html, html } from './html.ts';
 import { UI } from './paths.ts';
 
 /**
- * A title, with how its cells use the width. `wide`, `cut` and `wrap` share what the other columns
- * leave, in proportion to their content, and wrap; `end` is aligned right.
+ * A title, with how its cells use the width. The columns that `wrap` share what the others leave, in
+ * proportion to their content; `end` is aligned right.
  * The column that the rows are sorted by has an `order`.
  */
 export type Column = string | ColumnSpec;
 type ColumnSpec = readonly [
   title: string,
-  look: 'fit' | 'wide' | 'cut' | 'wrap' | 'end',
+  look: 'fit' | 'wrap' | 'end',
   order?: { readonly isAscending: boolean; readonly reverseHref: string },
 ];
 export type Cell = Html | string | undefined;

@@ -2,7 +2,6 @@
 // verification (core/features/audit/page.ts). Invariant: lines are returned as stored, and a query
 // reads a bounded number of pages. Never here: verifying the chains (server/features/audit/verify-chain.ts).
 
-import { domainToUnicode } from 'node:url';
 import { AUDIT_LIMITS } from '../../../core/features/audit/limits.ts';
 import {
   type AuditPage,
@@ -25,6 +24,7 @@ import {
   type Page,
   type Position,
   recordsWhere,
+  withULabels,
 } from '../../api/find.ts';
 import { optionalDetail } from '../../api/search.ts';
 import { type CertificateNames, revokedNames } from './revoked-names.ts';
@@ -176,10 +176,6 @@ function hasWords(line: string, event: Event, names: string, words: readonly str
       (word.includes('"') && fold(line).includes(word)) ||
       matchSerial(word, serials, MIN_PREFIX_DIGITS).length > 0,
   );
-}
-
-function withULabels(text: string): string {
-  return text.replace(/\bxn--[a-z0-9-]+/g, (label) => domainToUnicode(label) || label);
 }
 
 function fold(text: string): string {

@@ -42,12 +42,12 @@ function casPage({ items }: CaList, { nowMs }: Viewer): Html {
     ca.profiles.join(', ') || 'None',
   ]);
   const columns = [
-    ['Name', 'wide'],
+    ['Name', 'wrap'],
     'ID',
     'Status',
     'Key type',
     'Expires',
-    ['Profiles', 'cut'],
+    ['Profiles', 'wrap'],
   ] as const;
   return html`${heading('Certificate authorities', { lead: 'Open a CA for its directory URL, chain, fingerprints and downloads.' })}
 ${rows.length === 0 ? empty('No CAs found.') : renderTable(columns, rows)}`;
@@ -60,7 +60,7 @@ export function caExpiries({ items }: CaList, nowMs: number): Html {
     expiryBadge(ca.expiresMs, nowMs),
     expiryDate(ca.expiresMs, nowMs),
   ]);
-  return renderTable([['Name', 'wide'], 'Status', 'Expires'], rows);
+  return renderTable([['Name', 'wrap'], 'Status', 'Expires'], rows);
 }
 
 function caPage(ca: CaDetails, { nowMs }: Viewer): Html {

@@ -89,7 +89,7 @@ function cosignersOf({ cosigners, signed }: LogStatus): Html {
     const entries = size === 0 ? 'None since this node started' : number(size);
     return [url, entries, html`${badge(isLatest ? 'yes' : 'no')} ${reason ?? ''}`];
   });
-  return renderTable([['Cosigner', 'cut'], 'Entries signed', ['Up to date', 'wrap']], rows);
+  return renderTable([['Cosigner', 'wrap'], 'Entries signed', ['Up to date', 'wrap']], rows);
 }
 
 function search({ certificates, isTruncated, signed }: LogStatus, viewer: Viewer): Html {
@@ -100,7 +100,7 @@ function search({ certificates, isTruncated, signed }: LogStatus, viewer: Viewer
     day(notBeforeMs),
     mono(shortSerial(serial)),
   ]);
-  const columns = [['Names', 'wide'], 'Index', 'In checkpoint', 'Valid from', 'Serial'] as const;
+  const columns = [['Names', 'wrap'], 'Index', 'In checkpoint', 'Valid from', 'Serial'] as const;
   return html`${filterForm(viewer, { find: { title: 'Name or serial number', example: 'www.example.com' } })}
 ${rows && (rows.length === 0 ? empty('No certificates found.') : renderTable(columns, rows))}
 ${isTruncated ? html`<p class="note">More certificates match than the ${rows?.length} shown. Search for a longer name or a serial number.</p>` : undefined}`;

@@ -27,7 +27,7 @@ const COLUMNS: readonly Column[] = [
   'Role',
   'CAs',
   'Created',
-  ['Created by', 'cut'],
+  ['Created by', 'wrap'],
   ['', 'end'],
 ];
 

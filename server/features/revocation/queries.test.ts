@@ -95,6 +95,22 @@ onEachDatabase('recalls', {
     assert.equal([total, valid, waiting], [4, 2, 2]);
   },
 
+  'a recall under mixed terms shows the next revocation that is due': async ({ reader, write }) => {
+    const add = async (seq: number, terms: object, more: Partial<Sample> = {}) => {
+      await write(
+        certificateOf(seq, { ...OLD, to: 100 - seq, recall: ['r', -10, terms], ...more }),
+      );
+      const [{ revokeMs, revokesReplaced, isOver } = {}] = (await findRecalls(reader, NOW)).items;
+      return isOver ? 'ended' : (revokeMs ?? revokesReplaced);
+    };
+    assert.is(await add(1, { isOver: true, revokeMs: NOW + 1 }), 'ended');
+    assert.is(await add(2, {}), undefined);
+    assert.is(await add(3, { revokeMs: NOW + 1 }, { isRevoked: true }), undefined);
+    assert.is(await add(4, { revokesReplaced: true }), true);
+    assert.is(await add(5, { revokeMs: NOW + 9 }), NOW + 9);
+    assert.is(await add(6, { revokeMs: NOW + 5 }), NOW + 5);
+  },
+
   'all recalls are listed': async ({ reader, write }) => {
     const recalls = Array.from({ length: 101 }, (_, at) => [`r${100 + at}`, at - 200] as const);
     await write(...recalls.map((recall, at) => certificateOf(at, { ...OLD, recall })));

@@ -30,6 +30,7 @@ import { type ChangeSource, QueryCache } from '../../node/query-cache.ts';
 import { REPLACED, REVOKED, WAITING } from '../certificates/queries/certificates.ts';
 import { allWithTerms, type Hit, queryHits } from '../certificates/queries/hits.ts';
 import { resolveTerms } from '../certificates/queries/patterns.ts';
+import { DIALECTS } from '../certificates/queries/renewals.ts';
 import type { RECALLS } from './schemas.ts';
 
 export type RecallItem = Infer<typeof RECALLS>['items'][number];
@@ -48,6 +49,9 @@ const PAGE = 200;
 const SAMPLES = 10;
 /** The result for a name with more certificates than this is kept for the following pages. */
 const CACHED_FROM = 10;
+/** The parameter is the current time. */
+const LIVE = `t.at_ms > ? AND NOT ${REVOKED}`;
+const NEVER = Number.MAX_SAFE_INTEGER;
 const BEYOND = `${TERMS.recall.slice(0, -1)};`;
 
 /** All recalls, the newest first. */
@@ -57,7 +61,7 @@ export async function findRecalls(
 ): Promise<{ readonly items: readonly RecallItem[] }> {
   const count = (condition: string): string => `sum(CASE WHEN ${condition} THEN 1 ELSE 0 END)`;
   const sql = `SELECT t.term, count(*), ${count(REPLACED)}, ${count(REVOKED)}, ${count(WAITING)},
-    ${count(`t.at_ms > ? AND NOT ${REVOKED}`)} FROM search_terms t WHERE t.term >= ? AND t.term < ? GROUP BY t.term`;
+    ${count(LIVE)} FROM search_terms t WHERE t.term >= ? AND t.term < ? GROUP BY t.term`;
   const rows = await reader.rows(sql, [nowMs, nowMs, TERMS.recall, BEYOND]);
   const stale = await staleRecallTerms(reader, nowMs);
   const items: RecallItem[] = [];
@@ -66,7 +70,8 @@ export async function findRecalls(
     const [total = 0, replaced = 0, revoked = 0, waiting = 0, valid = 0] = counts.map((sum, at) => {
       return Number(sum) - moved.filter(({ countsIn }) => countsIn[at]).length;
     });
-    const recall = await recallNamed(reader, String(term), new Set(moved.map(({ id }) => id)));
+    const skipped = new Set(moved.map(({ id }) => id));
+    const recall = await recallNamed(reader, String(term), skipped, nowMs);
     if (recall === undefined) continue;
     const { kind, id } = endKey(recall.id);
     const end = (await loadRecords(reader, kind, [id])).get(id);
@@ -121,10 +126,16 @@ async function recallNamed(
   reader: Reader,
   term: string,
   skipped: ReadonlySet<string>,
+  nowMs: number,
 ): Promise<Recall | undefined> {
-  const sql = `SELECT term, at_ms, id FROM search_terms WHERE term = ?
-    ORDER BY at_ms DESC, id DESC LIMIT ?`;
-  const hits = await queryHits(reader, sql, [term, skipped.size + SAMPLES]);
+  // A recall can be extended under other terms. It is described by the next revocation that it has due.
+  const { revokeMs, integer } = DIALECTS[reader.dialect];
+  const due = `SELECT coalesce(CAST(${revokeMs} AS ${integer}),
+      CASE WHEN fields LIKE '%"revokesReplaced":true%' THEN ${NEVER - 2} ELSE ${NEVER - 1} END)
+    FROM records r WHERE kind = 'certificate' AND r.id = t.id AND fields NOT LIKE '%"isOver":true%'`;
+  const sql = `SELECT term, at_ms, id FROM search_terms t WHERE term = ?
+    ORDER BY coalesce(CASE WHEN ${LIVE} THEN (${due}) END, ${NEVER}), at_ms DESC, id DESC LIMIT ?`;
+  const hits = await queryHits(reader, sql, [term, nowMs, skipped.size + SAMPLES]);
   const ids = hits
     .map(({ id }) => id)
     .filter((id) => !skipped.has(id))

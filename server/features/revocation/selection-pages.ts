@@ -107,8 +107,8 @@ function pagesOf(items: readonly CertificateItem[], viewer: Viewer): Html {
     const end = Math.min(items.length, at + PAGE_ROWS);
     return [String(at), `${number(at + 1)} to ${number(end)}`] as const;
   });
-  const pager = html`<p class="acts pager"><button data-turn="-1">Previous page</button>
-<label>Showing ${renderSelect('page', ranges, null)}</label> <button data-turn="1">Next page</button></p>`;
+  const pager = html`<p class="acts pager"><button data-turn="-1">Previous</button>
+<label>Rows ${renderSelect('page', ranges, null)}</label> <button data-turn="1">Next</button></p>`;
   const pages = starts.map((at) => {
     const table = certificateTable(items.slice(at, at + PAGE_ROWS), viewer);
     return html`<div data-page${at === 0 ? undefined : html` hidden`}>${table}</div>`;

@@ -39,6 +39,8 @@ export const PREVIEW = 20;
 const MAX_MISSED = 1_000;
 /** Their hashes fit in a query parameter. */
 export const KEYS_AT_ONCE = 90;
+/** A cursor past the last match lists nothing, and spares a sync with the peers. */
+const ONLY_TOTAL = { total: true, after: '0.0' };
 const STOP_PERSON = {
   fix: 'disable a leaver at their provider, and end the sessions of a lost device there',
 };
@@ -156,6 +158,18 @@ export function holderWarnings(items: readonly CertificateItem[], action: keyof 
   });
 }
 
+/** A certificate is in one recall at a time. */
+export function recallWarnings(items: readonly CertificateItem[]): readonly Warning[] {
+  return [
+    ...Map.groupBy(
+      items.filter(({ recall }) => recall),
+      ({ recall }) => recall!.id,
+    ),
+  ].map(([id, { length }]) => ({
+    problem: `the recall ${id} has ${length} of these certificates, and the new terms replace any revocation that it has planned for them`,
+  }));
+}
+
 /** A failure of this search is only a warning, so that it cannot delay the revocation of a leaked key. */
 export async function sameKeyWarnings(
   api: AdminApi,
@@ -168,7 +182,7 @@ export async function sameKeyWarnings(
     const byKey = Map.groupBy(items, ({ key }) => key);
     await inParallel(keyFilters(items), async (key) => {
       // Counting is much faster than listing, and most keys are in no other certificate.
-      const { total } = await callRoute(api, 'GET /admin/certs', { key, limit: 1, total: true });
+      const { total } = await callRoute(api, 'GET /admin/certs', { key, ...ONLY_TOTAL });
       if (
         total?.count === key.split(',').flatMap((each) => byKey.get(each)).length &&
         !total.isCapped

@@ -18,6 +18,7 @@ import {
   lostPeriodWarning,
   missedWarnings,
   nameWarnings,
+  recallWarnings,
   sameKeyWarnings,
   type Warning,
 } from './selection-warnings.ts';
@@ -51,6 +52,7 @@ export async function select(api: AdminApi, query: Query, action: Action): Promi
     ...person.warnings,
     ...(await nameWarnings(api, query, items)),
     ...holderWarnings(items, kind),
+    ...(kind === 'recall' ? recallWarnings(items) : []),
     ...(isCompromise ? await sameKeyWarnings(api, items) : []),
     ...(isCompromise && kind === 'recall' ? [KEYS_STAY_USABLE] : []),
   ];

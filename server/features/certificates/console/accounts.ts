@@ -15,9 +15,9 @@ import { renderAccess } from './same-holder.ts';
 import { accountDialog, personDialog } from './selection-dialogs.ts';
 
 const COLUMNS: readonly Column[] = [
-  ['Contact', 'wide'],
+  ['Contact', 'wrap'],
   'Status',
-  ['EAB key', 'cut'],
+  ['EAB key', 'wrap'],
   'Account ID',
   'Created',
 ];

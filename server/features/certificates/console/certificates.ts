@@ -94,8 +94,8 @@ function rowOf(item: CertificateItem, viewer: Viewer): readonly Cell[] {
   const { serial, issuedMs, notAfterMs, recall } = item;
   const names = matchesFirst(shownNames(item), query.get('exactName') ?? query.get('name'));
   const isPartial = item.matchedName === null && query.get('name')?.includes('*') === false;
-  const matchNote = isPartial ? html` <span class="note">partial match</span>` : undefined;
-  const recallNote = recall && html` <span class="detail recall">${revocationText(recall)}</span>`;
+  const matchNote = isPartial ? html` <span class="detail status">partial match</span>` : undefined;
+  const recallNote = recall && html` <span class="detail status">${revocationText(recall)}</span>`;
   return [
     html`<a href="${UI}/certificates/${encodeURIComponent(serial)}" title="${names.join(', ')}">${namesText(names) || serial}</a>`,
     html`${statusBadge(item)}${matchNote}${recallNote}`,
@@ -121,7 +121,7 @@ function sortOrder(viewer: Viewer) {
 
 function columns(order?: ReturnType<typeof sortOrder>): readonly Column[] {
   const expiry: Column = order ? ['Expires', 'fit', order] : 'Expires';
-  return [['Names', 'wide'], 'Status', 'Serial', 'Issued', expiry, ['Requested by', 'cut']];
+  return [['Names', 'wrap'], 'Status', 'Serial', 'Issued', expiry, ['Requested by', 'wrap']];
 }
 
 function totalOf({ items, total }: CertificateList): Html | undefined {

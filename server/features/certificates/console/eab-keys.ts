@@ -11,7 +11,7 @@ import { type Column, renderResults } from '../../../console/tables.ts';
 import type { BindingItem } from '../queries/eab-keys.ts';
 
 const COLUMNS: readonly Column[] = [
-  ['Key ID', 'cut'],
+  ['Key ID', 'wrap'],
   'Status',
   ['Use', 'wrap'],
   'Grants',

@@ -23,11 +23,11 @@ import { clientRows, renderRequester } from './requester.ts';
 
 type Reason = Pick<OrderFailure, 'words' | 'detail'>;
 
-const ALL: readonly Column[] = [['Names', 'wide'], 'Status', ['Requested by', 'cut'], 'Created'];
+const ALL: readonly Column[] = [['Names', 'wrap'], 'Status', ['Requested by', 'wrap'], 'Created'];
 const FAILED: readonly Column[] = [
   ['Reason', 'wrap'],
-  ['Names', 'cut'],
-  ['Requested by', 'cut'],
+  ['Names', 'wrap'],
+  ['Requested by', 'wrap'],
   'Created',
 ];
 const FILTERS = {
@@ -98,7 +98,7 @@ ${renderDetails([
   ['Order ID', copyable(id, 'order ID')],
 ])}
 <h2>Authorizations</h2>
-${renderTable([['Name', 'cut'], 'Status', 'Challenge', ['Error', 'wrap']], order.authorizations.map(authorizationRow))}`;
+${renderTable([['Name', 'wrap'], 'Status', 'Challenge', ['Error', 'wrap']], order.authorizations.map(authorizationRow))}`;
 }
 
 function tabs(viewer: Viewer, current: string): Html {

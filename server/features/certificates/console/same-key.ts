@@ -13,7 +13,7 @@ import { keyDialog } from './selection-dialogs.ts';
 
 export function sameKeyNotice({ items, isCapped }: SameKey, viewer: Viewer): Html {
   const count = `${isCapped ? 'over ' : ''}${pluralize(items.length, 'valid certificate')}`;
-  return html`<div class="notice"><b>The compromised key is also in ${count},</b> listed on this page. ${keyDialog(viewer, items[0]!.key)}</div>`;
+  return html`<div class="notice"><b>The compromised key is also in ${count}.</b> ${keyDialog(viewer, items[0]!.key)}</div>`;
 }
 
 export function renderSameKey({ items }: SameKey): Html {

@@ -17,14 +17,17 @@ import { oneOf, type Sql } from '../../../api/find.ts';
 import { withoutType } from './names.ts';
 import { isLike } from './patterns.ts';
 
+/** A search compares one text with thousands of certificates. */
+let latest = { text: '', keys: keysOf('') };
+
 /** The certificate's own name that the text spells, if it has one. */
 export function matchedName(record: StoredRecord, text: string): string | undefined {
   return findName(wholeNamesOf(record).own, text);
 }
 
 export function findName(names: readonly string[], text: string): string | undefined {
-  const keys = keysOf(text);
-  return names.find((name) => keys.includes(nameKey(name)));
+  if (latest.text !== text) latest = { text, keys: keysOf(text) };
+  return names.find((name) => latest.keys.includes(nameKey(name)));
 }
 
 /** Whether the filter `name` matches. */

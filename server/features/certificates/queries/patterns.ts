@@ -1,10 +1,9 @@
 // Matches search terms against a substring, or against a pattern with the wildcard `*`.
 
-import { domainToUnicode } from 'node:url';
 import { foldTerm } from '../../../../core/features/acme/records/search-terms.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { findDistinctTerms, type TermPattern } from '../../../../io/store/sql/distinct-terms.ts';
-import { all, LONG_LIST, oneOf, paddedChunks, type Sql } from '../../../api/find.ts';
+import { all, LONG_LIST, oneOf, paddedChunks, type Sql, withULabels } from '../../../api/find.ts';
 
 /** Domains are stored in A-labels (RFC 5890), which a part of a Unicode name cannot be converted to. */
 const ANY_IDN = '*xn--*';
@@ -25,8 +24,7 @@ export function patternOf(field: string, text: string): string {
 
 /** Whether a search string matches this term, as it is stored or with its domain in Unicode. */
 export function isLike(term: string, field: string, text: string): boolean {
-  const decoded = term.replace(/\bxn--[a-z\d-]+/g, (label) => domainToUnicode(label) || label);
-  return matches(term, field, text) || matches(decoded, field, text.normalize());
+  return matches(term, field, text) || matches(withULabels(term), field, text.normalize());
 }
 
 function matches(term: string, field: string, text: string): boolean {

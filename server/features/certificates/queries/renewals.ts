@@ -203,6 +203,7 @@ export const DIALECTS = {
     integer: 'INTEGER',
     ca: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.made.value.ca') END`,
     notBeforeMs: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.made.value.notBeforeMs') END`,
+    revokeMs: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.recall.value.revokeMs') END`,
     identifiers: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.made.value.identifiers') END`,
     head: `json_extract(rest, '$[0].value')`,
     tail: `json_remove(rest, '$[0]')`,
@@ -213,6 +214,7 @@ export const DIALECTS = {
     ca: `(akamu_json(fields) #>> '{made,value,ca}')`,
     // Finding text is faster than parsing JSON.
     notBeforeMs: `substring(split_part(fields, '"notBeforeMs":', 2), '^[0-9]+')`,
+    revokeMs: `substring(split_part(fields, '"revokeMs":', 2), '^[0-9]+')`,
     identifiers: `akamu_json(fields) #> '{made,value,identifiers}'`,
     head: `(rest #>> '{0,value}') COLLATE "C"`,
     tail: 'rest - 0',
@@ -223,6 +225,7 @@ export const DIALECTS = {
     integer: 'SIGNED',
     ca: `JSON_VALUE(fields, '$.made.value.ca')`,
     notBeforeMs: `JSON_VALUE(fields, '$.made.value.notBeforeMs')`,
+    revokeMs: `JSON_VALUE(fields, '$.recall.value.revokeMs')`,
     identifiers: `JSON_QUERY(fields, '$.made.value.identifiers')`,
     head: `JSON_VALUE(rest, '$[0].value')`,
     tail: `JSON_REMOVE(rest, '$[0]')`,

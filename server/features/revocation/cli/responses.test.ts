@@ -196,6 +196,11 @@ testCases(test, DEFAULTS, {
     { 'POST /revoke-serial': { ...REVOKED, sameKey: null } },
     { hasNot: /warning/ },
   ],
+  'a recall says that it replaces the terms of an earlier one': [
+    RECALL,
+    finding(2, { recall: { id: 'old', revokeMs: 0 } }),
+    { has: /the recall old has 2 of these/ },
+  ],
   'a recall reports its count as JSON': [`${RECALL} --json`, {}, { has: /"recalled": ?1/ }],
   'a recall of one full batch takes one request': [
     RECALL,

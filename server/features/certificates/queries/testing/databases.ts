@@ -172,8 +172,8 @@ export interface Sample {
   readonly isRevoked?: boolean;
   /** The ID of its STAR order. */
   readonly renewalOf?: string;
-  /** The recall's name, and when it started, in hours from `NOW`. */
-  readonly recall?: readonly [id: string, at: number];
+  /** The recall's name, and when it started, in hours from `NOW`, and its further members. */
+  readonly recall?: readonly [id: string, at: number, terms?: object];
 }
 
 export function certificateOf(seq: number, sample: Sample): StoredRecord {
@@ -193,7 +193,12 @@ export function certificateOf(seq: number, sample: Sample): StoredRecord {
     notBeforeMs: NOW + Math.round(from * HOUR),
     notAfterMs: NOW + Math.round(to * HOUR),
   };
-  const recalled = recall && { id: recall[0], atMs: NOW + recall[1] * HOUR, reason: 4 };
+  const recalled = recall && {
+    id: recall[0],
+    atMs: NOW + recall[1] * HOUR,
+    reason: 4,
+    ...recall[2],
+  };
   return {
     kind: 'certificate',
     id: `${seq}`.padStart(6, '0'),
