@@ -4,6 +4,5 @@
 
 import { done, type Result } from '../../core/runtime/result.ts';
 
-/** Older servers also check the role first, and then reject the unknown query with 400. */
 export const DRY_RUN = 'trial=true';
 export const ALLOWED: Result = done({ allowed: true });

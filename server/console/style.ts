@@ -204,7 +204,7 @@ td { border-top: 1px solid var(--line); }
 td b { font-weight: 600; }
 tbody tr:hover { background: var(--hover); }
 .table .wrap { min-width: 9rem; white-space: normal; overflow-wrap: anywhere; }
-.cards .wrap:first-child { min-width: 14rem; }
+.cards .wrap:first-child:has(a) { min-width: 14rem; }
 .cards .wrap:first-child .detail { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; overflow: hidden; }
 .table .end { text-align: right; font-variant-numeric: tabular-nums; }
 td .detail.status { font-size: .8rem; white-space: normal; }

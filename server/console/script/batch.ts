@@ -1,6 +1,6 @@
 // Sends the requests of a previewed selection, shows their progress, and pages through the preview.
 // Invariant: it sends only what the preview held. What is left stays in the browser's storage until
-// it is done or dismissed, and every request is safe to repeat.
+// it is done or dismissed, because a request can be repeated.
 
 import { element, type Json, send } from './main.ts';
 
@@ -14,15 +14,20 @@ interface Batch {
   done: number;
   /** Follows the count, such as "revoked". */
   readonly outcome: string;
+  /** What the operator has confirmed. */
+  readonly question: string;
+  /** Whether the requests go out of date, as a recall's deadline does. */
+  readonly isTimed: boolean;
   readonly link: readonly [text: string, href: string];
 }
 
 /** A browser has six connections to a host, and other pages need some. */
 const AT_ONCE = 4;
 const SAVE_MS = 500;
+const TIMED_MS = 3_600_000;
 
 const region = document.getElementById('batches')!;
-/** Operators may share a browser. */
+/** Operators may share a browser. A key ends with the time of its preview. */
 const prefix = `batch ${JSON.stringify(region.dataset['operator'])} `;
 
 for (const [key, text] of Object.entries(localStorage))
@@ -31,7 +36,7 @@ for (const [key, text] of Object.entries(localStorage))
 document.querySelector<HTMLElement>('[data-batch]')?.addEventListener('click', ({ target }) => {
   const batch: Batch = JSON.parse((target as HTMLElement).dataset['batch']!);
   document.getElementById('selection')!.remove();
-  void run(addNotice(), prefix + Date.now(), batch);
+  void run(addNotice(), prefix + performance.timeOrigin, batch);
 });
 
 document.querySelector('#selection .pager')?.addEventListener('click', turnPage);
@@ -47,6 +52,14 @@ function turnPage({ target }: Event): void {
 }
 
 async function run(notice: HTMLElement, key: string, batch: Batch): Promise<void> {
+  if (batch.isTimed && Date.now() - Number(key.slice(prefix.length)) > TIMED_MS) {
+    localStorage.removeItem(key);
+    notice.replaceChildren(
+      'That preview is over an hour old, so nothing was sent. Search again.',
+      actions(batch),
+    );
+    return notice.focus();
+  }
   const left = new Set(batch.bodies);
   const queue = batch.bodies.values();
   const problems = new Set<string>();
@@ -64,12 +77,13 @@ async function run(notice: HTMLElement, key: string, batch: Batch): Promise<void
     for (const body of queue) {
       const { answer, failure } = await send(`POST ${batch.path}`, body, 'batch');
       if (failure) problems.add([failure.text, failure.command].filter(Boolean).join(': '));
-      else confirm(answer, body);
-      isStopped ||= failure?.isRefusal === false;
+      // That revocation is stored, although no CRL lists it.
+      if (answer || failure.code === 'not_published') record(body, answer);
+      else isStopped ||= failure.code === undefined;
       if (isStopped) return;
     }
   };
-  const confirm = ({ current = 1, unlisted }: Json, body: Json): void => {
+  const record = (body: Json, { current = 1, unlisted }: Json = {}): void => {
     left.delete(body);
     batch.done += Number(current);
     bar.value = batch.done;
@@ -89,6 +103,7 @@ async function run(notice: HTMLElement, key: string, batch: Batch): Promise<void
   clearInterval(timer);
   if (left.size > 0) offerRest(notice, key, batch);
   else finish(notice, key, batch);
+  notice.className = left.size + problems.size === 0 ? 'notice done' : 'notice warn';
   for (const problem of problems)
     notice.lastChild!.before(Object.assign(element('p', problem), { className: 'sentence' }));
   notice.focus();
@@ -97,20 +112,23 @@ async function run(notice: HTMLElement, key: string, batch: Batch): Promise<void
 function finish(notice: HTMLElement, key: string, batch: Batch): void {
   localStorage.removeItem(key);
   const rest = batch.done < batch.total ? ' The others had expired or were revoked meanwhile.' : '';
-  notice.className = 'notice done';
   notice.replaceChildren(element('b', `Finished: ${countText(batch)}${rest}`), actions(batch));
 }
 
 /** A response may have been lost, or another tab may still be at work, hence "at least". */
 function offerRest(notice: HTMLElement, key: string, batch: Batch): void {
-  const [resume, dismiss] = [element('button', 'Continue'), element('button', 'Leave the rest')];
+  const [resume, dismiss] = [element('button', 'Continue'), element('button', 'Dismiss')];
   resume.addEventListener('click', () => void run(notice, key, batch));
   dismiss.addEventListener('click', () => {
     localStorage.removeItem(key);
     notice.remove();
   });
   const text = element('b', `Not finished: at least ${countText(batch)}`);
-  notice.replaceChildren(text, actions(batch, resume, dismiss));
+  notice.replaceChildren(
+    text,
+    element('p', `You confirmed: ${batch.question}`),
+    actions(batch, resume, dismiss),
+  );
 }
 
 function countText({ done, total, outcome }: Batch): string {

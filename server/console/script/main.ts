@@ -55,11 +55,11 @@ const DETAILS = [
 ] as const;
 
 export type Json = { readonly [member: string]: unknown };
-/** `isRefusal` means that the server has answered, so that other calls may succeed. */
+/** `code` is the server's, and is missing if the response or the session was lost. */
 type Failure = {
   readonly text: string;
   readonly command?: string | undefined;
-  readonly isRefusal: boolean;
+  readonly code?: string;
 };
 type Outcome = { answer: Json; failure?: never } | { answer?: never; failure: Failure };
 
@@ -112,16 +112,16 @@ export async function send(call: string, body: Json, kind: keyof typeof IF_LOST)
     const back = encodeURIComponent(location.pathname + location.search);
     const fragment = kind === 'batch' ? '#unfinished' : '#session-ended';
     location.assign(`/admin/ui/login?back=${back}${fragment}`);
-    return { failure: { text: ARRIVALS.get(fragment)!, isRefusal: false } };
+    return { failure: { text: ARRIVALS.get(fragment)! } };
   }
   // A proxy's error has no code of ours, and does not tell whether the node got the request.
   const { code, error, advice = answer } = answer ?? {};
   if (typeof code !== 'string' || typeof error !== 'string') {
     const lost = `Akamu's response did not arrive${response ? ` (status ${response.status})` : ''}`;
-    return { failure: { text: `${lost}. ${IF_LOST[kind]}`, isRefusal: false } };
+    return { failure: { text: `${lost}. ${IF_LOST[kind]}` } };
   }
   const { fix, command } = advice as { fix?: string; command?: string };
-  return { failure: { text: fix ? `${error}; ${fix}` : error, command, isRefusal: true } };
+  return { failure: { text: fix ? `${error}; ${fix}` : error, command, code } };
 }
 
 /** Sends a form's call or its preview, and shows the result. */

@@ -210,4 +210,30 @@ suiteInChromium('an incident in the console', (test, start) => {
       assert.ok(ALL.length > RECALL_PAGE);
       assertSameList(await recalled(other, 'all'), ALL.slice(1), 'the recall');
     }));
+
+  test('a recall is not continued once its terms may be out of date', () =>
+    withIncident(start, async (visit, other) => {
+      await preview(visit, 'recall', '*.dmz.test', { as: 'old', revokeIn: '1' });
+      visit.loss = (reply) => reply.destroy();
+      await visit.pressOn('[data-batch]');
+      await visit.shows('#batches', 'You confirmed: Ask clients to renew 60 certificates');
+      visit.loss = undefined;
+      await visit.browser.run('Date.now = () => performance.timeOrigin + 3_600_001');
+      await visit.pressOn('#batches button');
+      await visit.shows('#batches', 'over an hour old, so nothing was sent');
+      assert.equal(await recalled(other, 'old'), []);
+    }));
+
+  test('a revocation that no CRL lists is finished, with that warning', () =>
+    withIncident(start, async (visit) => {
+      await preview(visit, 'revoke', 'h0.dmz.test');
+      const error = {
+        code: 'not_published',
+        error: 'the revocation is stored, but no CRL lists it',
+      };
+      visit.loss = (reply) => reply.writeHead(409).end(JSON.stringify(error));
+      await visit.pressOn('[data-batch]');
+      await visit.shows('#batches .warn', 'Finished: 1 of 1 certificate revoked.');
+      await visit.shows('#batches', 'no CRL lists it');
+    }));
 }).run();

@@ -55,14 +55,18 @@ test("a person's certificate and account lead to all of that person's certificat
     return leaf.serialNumber.toLowerCase();
   };
   const serials = [await logIn('1', 'jane.doe', 'wifi'), await logIn('1', 'jane', 'staff')];
-  await logIn('2', 'john', 'staff');
+  // The address has passed to someone else since.
+  const successor = [await logIn('2', 'smith', 'staff'), await logIn('2', 'jane', 'staff')];
   const { account } = await json(node, 'cert', 'show', serials[1]!);
   const { follow } = await consoleOf(node, 'ca_ra');
   for (const path of [`/certificates/${serials[1]}`, `/accounts/${account}`]) {
     const page = await follow(path, 'Revoke all of this person');
     assert.equal(selected(page), serials.toSorted());
-    assert.match(page, /under another address.*People hold 2 of these.*provider/s);
+    assert.match(page, /People hold 2 of these.*provider/s);
   }
+  const page = await follow(`/certificates/${serials[1]}`, 'Revoke all with this address');
+  assert.equal(selected(page), [serials[1], ...successor].sort());
+  assert.match(page, /More than one person.*under another address/s);
 });
 
 test("a device's certificate and account lead to all of that account's certificates", async () => {
@@ -111,6 +115,12 @@ test("a certificate's page leads to those with its key, for key compromise", asy
     'of this account',
     'all operators share it',
   );
+  await akamu(node, 'revoke', serial, '--reason', 'superseded');
+  const revoked = await open(`/certificates/${serial}`);
+  assert.equal(
+    [revoked.includes('Report key compromise'), revoked.includes('Revoke all')],
+    [true, false],
+  );
   assert.not.match(await open('/certificates?name=web'), 'Recall matches');
   assert.match(await open('/recall?name=web&reason=4'), 'requires the ca_operations role');
 });
@@ -132,6 +142,7 @@ test('a preview selects only what its search shows, and never everything by mist
   for (const [query, error] of Object.entries({
     'reason=0': 'needs a filter',
     'name=%20&source=users&reason=0': 'needs a filter',
+    'source=all&notRenewed=false&reason=0': 'needs a filter',
     'name=a&reason=7': 'and a reason',
     'name=a&reason=0&nmae=b': 'unknown query parameter',
     'address=10.0.0&reason=0': 'address',

@@ -83,12 +83,14 @@ function previewPage(verb: string, preview: Preview, viewer: Viewer): Html {
     bodies,
     total: items.length,
     done: 0,
+    question,
+    isTimed: name !== undefined,
     outcome: name === undefined ? 'revoked' : `recalled as ${name}`,
     link:
       name === undefined ? ['Open the search', UI + search] : ['Open the recalls', `${UI}/recalls`],
   };
   const selection = html`<div id="selection"><p><b>${question}</b></p>
-<p class="note">This affects exactly the certificates below. Matches that are already revoked are left out.</p>
+<p class="note">This affects exactly the certificates below. Matches that are revoked${items[0]?.state === 'expired' ? '' : ' or expired'} are left out.</p>
 <p class="acts"><button class="grave" data-batch="${JSON.stringify(batch)}">${verb} ${pluralize(items.length, 'certificate')}</button>
 <a class="button" href="${UI}${search}">Cancel</a></p>
 ${pagesOf(items, viewer)}</div>`;

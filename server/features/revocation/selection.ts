@@ -30,6 +30,10 @@ export interface Selection {
   readonly lostPeriods: readonly LostPeriod[] | undefined;
 }
 
+const SHARED_ADDRESS: Explanation = {
+  problem: 'more than one person has logged in with this address',
+  fix: "to select only one person's certificates, filter by account",
+};
 const KEYS_STAY_USABLE: Explanation = {
   problem: 'a key is blocked only once its certificate is revoked, so a renewal may keep it',
   fix: 'make sure that these clients renew with new keys',
@@ -44,12 +48,12 @@ export async function select(api: AdminApi, query: Query, action: Action): Promi
   const matches = await fetchMatches(api, query, action);
   const person = await fetchPerson(api, query, action);
   const rank = ({ isCa, matchedName }: CertificateItem) => (isCa ? 0 : matchedName ? 2 : 1);
-  const items = [...person.items, ...matches].sort((a, b) => rank(a) - rank(b));
+  const items = [...(person?.items ?? []), ...matches].sort((a, b) => rank(a) - rank(b));
   const isCompromise = reason === REVOCATION_REASONS.keyCompromise;
   const warnings = [
     ...(lostPeriods ?? []).map(lostPeriodWarning),
     ...(await lostFileWarnings(api, query, reason)),
-    ...person.warnings,
+    ...(person?.warnings ?? []),
     ...(await nameWarnings(api, query, items)),
     ...holderWarnings(items, kind),
     ...(kind === 'recall' ? recallWarnings(items) : []),
@@ -85,12 +89,11 @@ async function fetchMatches(api: AdminApi, query: Query, action: Action) {
  * new person, so it stands for the one who last logged in with it.
  */
 async function fetchPerson(api: AdminApi, query: Query, action: Action) {
-  const found = { items: [] as CertificateItem[], warnings: [] as Warning[] };
   const { exactName, account, renewal } = query;
-  if (!exactName?.includes('@') || account !== undefined || renewal !== undefined) return found;
-  const { items } = await fetchFound(api, 'GET /admin/certs', { exactName }, MAX_REVOKED);
-  const logins = items.filter(({ person }) => person).sort((a, b) => b.issuedMs - a.issuedMs);
-  if (logins[0] === undefined) return found;
+  if (!exactName?.includes('@') || account !== undefined || renewal !== undefined) return undefined;
+  const named = await fetchFound(api, 'GET /admin/certs', { exactName }, MAX_REVOKED);
+  const logins = named.items.filter(({ person }) => person).sort((a, b) => b.issuedMs - a.issuedMs);
+  if (logins[0] === undefined) return undefined;
   const { serial, person } = logins[0];
   const holder = await callRoute(api, 'GET /admin/certs/{serial}/same-holder', { serial }, 'items');
   // A section may have been removed since.
@@ -98,21 +101,19 @@ async function fetchPerson(api: AdminApi, query: Query, action: Action) {
     (each) => each.person!.issuer === person!.issuer && each.person!.subject === person!.subject,
   );
   const accounts = new Set([...(holder.accounts ?? []), ...own.map((each) => each.account)]);
-  const named = new Set(items.map((each) => each.serial));
-  for (const id of accounts.union(new Set(logins.map((each) => each.account)))) {
-    const held = await fetchMatches(api, { ...query, exactName: undefined, account: id }, action);
-    const others = held.filter((each) => !named.has(each.serial));
-    if (accounts.has(id)) found.items.push(...others);
-    else found.warnings.push(...missedWarnings(others, 'of another login that had this address'));
-  }
-  if (found.items.length > 0) {
-    const count = pluralize(found.items.length, 'valid certificate');
-    found.warnings.push({ problem: `also selected: this person's ${count} under another address` });
-  }
-  if (own.length < logins.length)
-    found.warnings.push({
-      problem: 'more than one person has logged in with this address',
-      fix: "to select only one person's certificates, filter by account",
-    });
-  return found;
+  const all = [...accounts.union(new Set(logins.map((each) => each.account)))].join();
+  const serials = new Set(named.items.map((each) => each.serial));
+  const held = await fetchMatches(api, { ...query, exactName: undefined, account: all }, action);
+  const { items = [], missed = [] } = Object.groupBy(
+    held.filter((each) => !serials.has(each.serial)),
+    (each) => (accounts.has(each.account) ? 'items' : 'missed'),
+  );
+  const count = pluralize(items.length, 'valid certificate');
+  const renamed = `also selected: ${count} under another address, of the person who last logged in with this one`;
+  const warnings = [
+    ...(own.length < logins.length ? [SHARED_ADDRESS] : []),
+    ...(items.length > 0 ? [{ problem: renamed }] : []),
+    ...missedWarnings(missed, 'of another login that had this address'),
+  ];
+  return { items, warnings };
 }

@@ -48,7 +48,9 @@ export const CERTIFICATE_QUERY = {
       '`CN=Users`) or as the contact email of a server or a CA.',
   ),
   serial: optionalText('0a1b', 'Filter by serial number prefix.', { value: 'SERIAL' }),
-  account: optionalText('ID', 'Filter by account ID, or `imported`.', { value: 'ID' }),
+  account: optionalText('ID', 'Filter by account IDs, separated by commas, or `imported`.', {
+    value: 'ID',
+  }),
   source: {
     ...optionalText(
       'acme',

@@ -1,5 +1,7 @@
 // The ACME account list and detail pages. Invariant: client-supplied contacts are escaped.
 
+import { workloadAccountId } from '../../../../core/features/acme/records/enrolled.ts';
+import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import type { Page } from '../../../api/find.ts';
 import { type Choice, copyable, filterForm, renderDialog } from '../../../console/controls.ts';
 import { badge, capitalized, dateTime, day, mono, number } from '../../../console/format.ts';
@@ -12,7 +14,7 @@ import { contactText } from '../queries/requesters.ts';
 import { ACCOUNT_STATES } from '../queries/states.ts';
 import { clientRows, eabKeyRow } from './requester.ts';
 import { renderAccess } from './same-holder.ts';
-import { accountDialog, personDialog } from './selection-dialogs.ts';
+import { holderDialog } from './selection-dialogs.ts';
 
 const COLUMNS: readonly Column[] = [
   ['Contact', 'wrap'],
@@ -62,9 +64,11 @@ export function accountPage(account: AccountDetails, viewer: Viewer): Html {
   const listUrl = `${UI}/certificates?account=${own}`;
   const canDeactivate =
     state === 'valid' && may(viewer, 'POST /admin/accounts/{account}/deactivate');
-  const address = account.person && contactText(contact.slice(0, 1));
-  const revocation = address ? personDialog(viewer, address) : accountDialog(viewer, id);
-  const actions = html`${revocation} ${canDeactivate ? deactivation(own, account) : undefined}`;
+  const { person } = account;
+  const ids = person?.profiles.map((profile) =>
+    workloadAccountId({ sha256 }, { ...person, profile }),
+  );
+  const actions = html`${holderDialog(viewer, id, ids)} ${canDeactivate ? deactivation(own, account) : undefined}`;
   return html`${heading(contactText(contact) || `Account ${id}`, { parent: ['/accounts', 'Accounts'], actions })}
 ${renderDetails([
   ['Status', badge(state)],

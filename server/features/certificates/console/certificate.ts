@@ -31,7 +31,7 @@ import { statusBadge } from './certificates.ts';
 import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
 import { renderHolderNotes, renderSameHolder, renderSharedName } from './same-holder.ts';
 import { renderSameKey, sameKeyNotice } from './same-key.ts';
-import { accountDialog, keyDialog, personDialog, REASONS } from './selection-dialogs.ts';
+import { addressDialog, holderDialog, keyDialog, REASONS } from './selection-dialogs.ts';
 
 export function certificatePage(
   certificate: CertificateDetails,
@@ -64,14 +64,14 @@ ${renderDetails(issuanceOf(certificate, viewer))}
 }
 
 function followUps(certificate: CertificateDetails, viewer: Viewer, others?: SameHolder) {
-  const { key, account, names, person } = certificate;
-  const address = names.find((name) => name.includes('@'));
-  const hasAccount = ![SERVER, MANUAL, IMPORTED].includes(account) && !(person && address);
+  const { key, account, state, person, x509 } = certificate;
+  const address = x509?.sans.find(({ type }) => type === 'email' || type === 'upn')?.value;
+  const hasAccount = ![SERVER, MANUAL, IMPORTED].includes(account);
   const dialogs = [
-    // The notice of a compromised key has this one.
-    others?.sameKey ? undefined : keyDialog(viewer, key),
-    address === undefined ? undefined : personDialog(viewer, address),
-    hasAccount ? accountDialog(viewer, account) : undefined,
+    // Any other has a button that blocks its key, or the notice that the key is compromised.
+    state === 'valid' || state === 'untrusted' ? keyDialog(viewer, key) : undefined,
+    hasAccount ? holderDialog(viewer, account, person && others?.accounts) : undefined,
+    address === undefined ? undefined : addressDialog(viewer, address),
   ].filter((dialog) => dialog !== undefined);
   return dialogs.length === 0 ? undefined : html`<div class="acts">${dialogs}</div>`;
 }

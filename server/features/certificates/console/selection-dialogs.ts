@@ -23,12 +23,12 @@ export const REASONS: readonly Choice[] = (
 const RECALL_FIELDS = html`<label><input type="checkbox" name="revokeReplaced" value="true"> Revoke each one an hour after it is replaced</label>
 <label>Revoke the rest after this many days <input type="number" name="revokeIn" min="0" max="9999" placeholder="Never"></label>
 <label>Name of the recall <input name="as" pattern="[\\w\\-]{1,64}" title="Up to 64 letters, digits, _ and -" placeholder="The date and time"></label>
-<label>Page that explains it to clients <input type="url" name="explanation" placeholder="None"></label>`;
+<label>Page that explains it to clients <input type="url" name="explanation" pattern="https?://.*" placeholder="None"></label>`;
 
-/** Whether a search selects less than everything. The page's own default for `source` does not count. */
+/** Whether a search selects less than everything. */
 export function hasFilter(query: URLSearchParams): boolean {
   return [...query].some(
-    ([name, value]) => name !== 'soonest' && `${name}=${value}` !== 'source=users',
+    (pair) => !/^(?:soonest=|source=(?:users|all)$|\w+=false$)/.test(pair.join('=')),
   );
 }
 
@@ -45,13 +45,16 @@ export function keyDialog(viewer: Viewer, key: string): Html | undefined {
   );
 }
 
-/** An address also selects what its person has under other addresses and profiles. */
-export function personDialog(viewer: Viewer, exactName: string): Html | undefined {
-  return revokeDialog(viewer, 'Revoke all of this person', { exactName });
+export function addressDialog(viewer: Viewer, exactName: string): Html | undefined {
+  return revokeDialog(viewer, 'Revoke all with this address', { exactName });
 }
 
-export function accountDialog(viewer: Viewer, account: string): Html | undefined {
-  return revokeDialog(viewer, 'Revoke all of this account', { account });
+/** A person has an account for each profile. */
+export function holderDialog(viewer: Viewer, account: string, ofPerson?: readonly string[]) {
+  const button = `Revoke all of this ${ofPerson ? 'person' : 'account'}`;
+  return revokeDialog(viewer, button, {
+    account: [...new Set([account, ...(ofPerson ?? [])])].join(),
+  });
 }
 
 function revokeDialog(

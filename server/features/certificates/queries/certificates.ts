@@ -229,29 +229,33 @@ export async function filtersOf(
 /** The conditions on index terms, starting from the most selective one. */
 async function sourceOf(reader: Reader, search: CertificateSearch): Promise<readonly Sql[]> {
   const { name, exactName, account, key, address, group, recall, state, source } = search;
-  const exact = [
+  const anyOf = (field: string, list: string | undefined) =>
+    list === undefined ? [] : [list.split(',').map((each) => field + each)];
+  const single = [
     ...(source === 'server' ? [TERMS.account + SERVER] : []),
     ...(source === 'manual' ? [TERMS.account + MANUAL] : []),
-    ...(account === undefined ? [] : [TERMS.account + account]),
     ...(address === undefined ? [] : [TERMS.address + address]),
     ...(recall === undefined ? [] : [TERMS.recall + recall]),
     ...(group === undefined ? [] : termsOfGroup(group, state === 'revoked')),
     ...(state === 'revoked' ? [TERMS.revoked] : []),
   ];
-  const keys = [...new Set(key?.split(','))].map((each) => TERMS.key + each);
-  const isByName = (name ?? exactName) !== undefined;
+  // A certificate must have one term of each list.
+  const exact = [
+    ...anyOf(TERMS.key, key),
+    ...anyOf(TERMS.account, account),
+    ...single.map((term) => [term]),
+  ];
   const first =
     name !== undefined
       ? await resolveTerms(reader, [TERMS.name, TERMS.commonName], withoutType(name))
       : exactName !== undefined
         ? candidatesFor(exactName)
-        : oneOf('t.term', key === undefined ? [exact.shift() ?? TERMS.ends] : keys);
-  const rest = (isByName && key ? [keys] : []).concat(exact.map((term) => [term]));
-  const hasAny = (values: readonly string[]) => ({
+        : oneOf('t.term', exact.shift() ?? [TERMS.ends]);
+  const rest = exact.map((values) => ({
     sql: values.map(() => hasTerm('?')).join(' OR '),
     values,
-  });
-  return [first, ...rest.map(hasAny)];
+  }));
+  return [first, ...rest];
 }
 
 /** A subgroup needs its group's term too: 0.6 leaves the subgroup's behind when it prunes. */

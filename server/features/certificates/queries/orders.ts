@@ -100,7 +100,12 @@ async function withRefusals<T extends OrderItem>(reader: Reader, orders: readonl
   if (open.length === 0) return orders;
   const sinceMs = Math.min(...open.map(({ createdMs }) => createdMs));
   const search = { words: [], chain: 'clients', type: 'denied', sinceMs, limit: Infinity } as const;
-  const events = (await findAudit(reader, search)).items.map(({ event }) => event);
+  const latest = await findAudit(reader, search);
+  // A busy CA's log is too long to read back that far. Most clients send their CSR within minutes.
+  const untilMs = Math.max(...open.map(({ createdMs }) => createdMs)) + 600_000;
+  const earlier =
+    latest.next === null ? [] : (await findAudit(reader, { ...search, untilMs })).items;
+  const events = [...latest.items, ...earlier].map(({ event }) => event);
   return orders.map((order) => {
     const event = open.includes(order) && events.find((each) => each['order'] === order.id);
     const error = event && { type: String(event['problem']), detail: String(event['detail']) };
