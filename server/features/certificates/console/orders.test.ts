@@ -12,6 +12,7 @@ import { ROUTES } from '../../../routes.ts';
 import { databaseConfig } from '../../../testing/config.ts';
 import { BASE_URL } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
+import { findAudit } from '../../audit/queries.ts';
 import { findOrders, showOrder } from '../queries/orders.ts';
 import { orderPage, ordersPage } from './orders.ts';
 
@@ -59,6 +60,21 @@ test('a refused CSR is shown with each of its orders, and audited with their nam
     }
     const { err } = await akamu('order', 'list', '--name', 'denied.example.com');
     assert.match(err, 'akamu audit list --type denied');
+
+    // An hour later, the log has more pages than one search reads.
+    const at = new Date(Date.now() + 3_600_000).toISOString();
+    const lines = Array(100).fill(JSON.stringify({ at, event: 'filler', text: 'a'.repeat(3_000) }));
+    const side = node.engine.operator();
+    assert.ok(side !== 'stopped');
+    for (let round = 0; round < 22; round++)
+      assert.ok((await side.command({ kind: 'audit', chain: 'clients', lines }))?.ok);
+    const search = { words: ['badCSR'], limit: 9 };
+    assert.equal((await findAudit(reader, search)).items, [], 'the log must be too long');
+    const { items } = await findOrders(reader, { limit: 10 }, Date.now());
+    assert.equal(
+      items.map(({ failure }) => failure?.type),
+      [undefined, 'badCSR', 'badCSR'],
+    );
   }));
 
 test('a search of orders links to the denied requests for its name', () => {
