@@ -70,9 +70,14 @@ async function run(notice: HTMLElement, key: string, batch: Batch): Promise<void
   const bar = Object.assign(element('progress', ''), { max: batch.total, value: batch.done });
   const label = element('label', countText(batch));
   label.prepend(bar);
-  notice.replaceChildren(label, element('p', 'If you leave this page, you can continue later.'));
-  notice.focus();
   let isStopped = false;
+  const stop = Object.assign(element('button', 'Stop'), { onclick: () => (isStopped = true) });
+  notice.replaceChildren(
+    label,
+    element('p', 'If you stop or leave this page, you can continue later.'),
+    stop,
+  );
+  notice.focus();
   const work = async (): Promise<void> => {
     for (const body of queue) {
       const { answer, failure } = await send(`POST ${batch.path}`, body, 'batch');

@@ -211,6 +211,23 @@ suiteInChromium('an incident in the console', (test, start) => {
       assertSameList(await recalled(other, 'all'), ALL.slice(1), 'the recall');
     }));
 
+  test('Stop sends no further request', () =>
+    withIncident(start, async (visit) => {
+      await preview(visit, 'revoke', '*.dmz.test');
+      const held: (() => void)[] = [];
+      visit.loss = (reply) => void held.push(() => reply.end('{}'));
+      await visit.pressOn('[data-batch]');
+      await until(
+        () => held.length === 4,
+        () => 'the requests must arrive',
+        LIMIT_MS,
+      );
+      await visit.pressOn('#batches button');
+      for (const respond of held) respond();
+      await visit.shows('#batches', 'Not finished: at least 4 of 60');
+      assert.is(held.length, 4);
+    }));
+
   test('a recall is not continued once its terms may be out of date', () =>
     withIncident(start, async (visit, other) => {
       await preview(visit, 'recall', '*.dmz.test', { as: 'old', revokeIn: '1' });

@@ -121,6 +121,16 @@ test("a certificate's page leads to those with its key, for key compromise", asy
     [revoked.includes('Report key compromise'), revoked.includes('Revoke all')],
     [true, false],
   );
+  const preview = async () =>
+    selected(await follow('/certificates?state=revoked', 'Revoke matches'));
+  const raised = async () => selected(await open('/revoke?state=revoked&reason=1'));
+  assert.equal([await preview(), await raised()], [[], [serial]]);
+  const { key } = await json(node, 'cert', 'show', serial);
+  await akamu(node, 'cert', 'revoke', `--key=${key}`, '--reason', 'keyCompromise', '--yes');
+  assert.equal(
+    [(await json(node, 'cert', 'show', serial)).reason, await raised()],
+    ['keyCompromise', []],
+  );
   assert.not.match(await open('/certificates?name=web'), 'Recall matches');
   assert.match(await open('/recall?name=web&reason=4'), 'requires the ca_operations role');
 });

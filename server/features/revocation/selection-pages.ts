@@ -90,11 +90,12 @@ function previewPage(verb: string, preview: Preview, viewer: Viewer): Html {
       name === undefined ? ['Open the search', UI + search] : ['Open the recalls', `${UI}/recalls`],
   };
   const selection = html`<div id="selection"><p><b>${question}</b></p>
-<p class="note">This affects exactly the certificates below. Matches that are revoked${items[0]?.state === 'expired' ? '' : ' or expired'} are left out.</p>
+<p class="note">This affects exactly the certificates below${name && `, as the recall ${name}`}. Matches that need no change are left out.</p>
 <p class="acts"><button class="grave" data-batch="${JSON.stringify(batch)}">${verb} ${pluralize(items.length, 'certificate')}</button>
 <a class="button" href="${UI}${search}">Cancel</a></p>
 ${pagesOf(items, viewer)}</div>`;
-  return html`${heading(`${verb} certificates`, { parent: [search, 'Certificates'] })}
+  const lead = `Filters: ${[...filtersOf(viewer.query)].map((pair) => pair.join(' = ')).join(', ')}`;
+  return html`${heading(`${verb} certificates`, { parent: [search, 'Certificates'], lead })}
 ${warnings.map((warning) => renderWarning(warning, viewer))}
 ${items.length === 0 ? empty(`None of the matches is left to ${verb.toLowerCase()}.`) : selection}`;
 }

@@ -6,9 +6,8 @@ import type { Explanation } from '../../../core/lib/explanation.ts';
 import { pluralize } from '../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { type AdminApi, AdminFailure, callRoute, requireAllowed } from '../../cli/admin-client.ts';
-import { fetchFound } from '../../cli/search-results.ts';
+import { fetchFound, fetchPages } from '../../cli/search-results.ts';
 import type { LostPeriod } from '../certificates/api/schemas/certificates.ts';
-import { fetchLive } from '../certificates/cli/certificates.ts';
 import type { Query } from '../certificates/cli/filters.ts';
 import type { CertificateItem } from '../certificates/queries/certificates.ts';
 import { type Action, MAX_REVOKED } from './actions.ts';
@@ -63,25 +62,35 @@ export async function select(api: AdminApi, query: Query, action: Action): Promi
   return { items, warnings, lostPeriods };
 }
 
-/** Revoking an expired certificate dismisses the warning about it. */
-export function selectsExpired({ state, renewal }: Query, { kind }: Action): boolean {
-  return kind === 'revoke' && (state ?? (renewal === 'missed' && 'expired')) === 'expired';
+/** The states in which a match is selected. Some clients still accept an untrusted certificate. */
+function statesOf(
+  { state, renewal, key }: Query,
+  { kind, reason }: Action,
+): readonly NonNullable<Query['state']>[] {
+  // Key compromise replaces another reason, and blocks the key.
+  const raises = kind === 'revoke' && reason === REVOCATION_REASONS.keyCompromise;
+  if (state === 'revoked') return raises ? [state] : [];
+  // Revoking an expired certificate dismisses the warning about it.
+  if (state === 'expired' || renewal === 'missed')
+    return kind === 'revoke' ? [state ?? 'expired'] : [];
+  if (state !== undefined) return [state];
+  return ['valid', 'untrusted', ...(raises && key ? (['revoked'] as const) : [])];
 }
 
-/** Leaves out the revoked matches, so an action is safe to repeat. */
+/** Leaves out what is already done, so an action is safe to repeat. */
 async function fetchMatches(api: AdminApi, query: Query, action: Action) {
-  const { limit } = action;
-  const isExpired = selectsExpired(query, action);
-  const state = isExpired ? 'expired' : query.state;
-  if (!isExpired && (state === 'expired' || state === 'revoked')) return [];
-  const { items } = await (state === undefined
-    ? fetchLive(api, query, limit + 1)
-    : fetchFound(api, 'GET /admin/certs', { ...query, state }, limit + 1));
-  if (items.length <= limit) return items;
-  throw new AdminFailure({
-    problem: `more than ${limit} certificates match`,
-    fix: 'use a narrower filter, and repeat it for the rest',
-  });
+  const items: CertificateItem[] = [];
+  for (const state of statesOf(query, action)) {
+    for await (const page of fetchPages(api, 'GET /admin/certs', { ...query, state })) {
+      items.push(...page.items.filter(({ reason }) => reason !== 'keyCompromise'));
+      if (items.length <= action.limit) continue;
+      throw new AdminFailure({
+        problem: `more than ${action.limit} certificates match`,
+        fix: 'use a narrower filter, and repeat it for the rest',
+      });
+    }
+  }
+  return items;
 }
 
 /**

@@ -34,7 +34,7 @@ import { certificateNamedBy } from '../../certificates/cli/serial.ts';
 import { accessLines } from '../../certificates/enrollment-text.ts';
 import type { CertificateItem } from '../../certificates/queries/certificates.ts';
 import { revocationOf } from '../actions.ts';
-import { select, selectsExpired } from '../selection.ts';
+import { select } from '../selection.ts';
 import { PREVIEW } from '../selection-warnings.ts';
 import { printSelected, printWarnings } from './preview.ts';
 import { isUnlisted, revokeCertificate, warnOfSameKey } from './revoke.ts';
@@ -75,7 +75,7 @@ export async function revokeCertificates(
   if (items.length === 0) await checkFilters(server, query);
   if (values.has('dry-run')) return reportDryRun(values, context, items, lostPeriods);
   if (items.length === 0) {
-    const state = selectsExpired(query, action) ? 'expired' : 'valid';
+    const state = query.renewal === 'missed' ? 'expired' : 'valid';
     context.stderr(`no ${state} certificates match; nothing to revoke\n`);
     if (values.has('json'))
       show(values, context, { revoked: [], failed: [], lostPeriods }, () => '');

@@ -141,6 +141,6 @@ function rowOf(item: RecallItem): readonly string[] {
   return [
     id,
     ...[isOver ? 0 : waiting, replaced, revoked, total].map(String),
-    isOver ? (isEnding ? 'ending' : 'ended') : fate.join(' or ') || 'none',
+    isOver ? (isEnding ? 'ending' : 'ended') : (item.valid !== 0 && fate.join(' or ')) || 'none',
   ];
 }

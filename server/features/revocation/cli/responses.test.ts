@@ -229,6 +229,11 @@ testCases(test, DEFAULTS, {
     { has: / ending .*--progress waiting/ },
   ],
   'and then as ended': ['recall list', recalls({ isOver: true }), { has: / ended / }],
+  'a recall with nothing valid has no deadline': [
+    'recall list',
+    recalls({ valid: 0, revokeMs: 0 }),
+    { has: / none / },
+  ],
 });
 
 test('a slow recall reports its progress every five seconds', () => {
