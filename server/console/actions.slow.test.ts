@@ -123,19 +123,23 @@ suiteInChromium('actions of the console', (test, start) => {
 
       for (const action of actions) {
         const { page, call, form, isPreview } = action;
+        const selector = `:is(${form} [role=alert], #alert):not(:empty)`;
         await visit.open(page);
         for (const [name, loss] of Object.entries(LOSSES)) {
           Object.assign(visit, { loss, sent: '' });
           await submit(visit, action);
-          const selector = `:is(${form} [role=alert], #alert):not(:empty)`;
           await visit.shows(selector, 'response did not arrive');
           const alert = await browser.run<string>(`${find(selector)}.innerText`);
           const outcome = isPreview ? 'Nothing was changed' : 'may have been carried out';
           assert.match(alert, outcome, `${call} after ${name}: ${alert}`);
           assert.is(visit.sent, call);
         }
-        visit.loss = undefined;
         if (call === LOG_IN) continue;
+        visit.loss = (reply) =>
+          reply.writeHead(503).end('{"code":"unavailable","error":"stopped"}');
+        await submit(visit, action);
+        await visit.shows(selector, isPreview ? 'stopped' : 'repeat it. Cause: stopped');
+        visit.loss = undefined;
         await visit.endSession();
         await submit(visit, action);
         await visit.shows('#login [role=alert]', 'the action was not carried out');

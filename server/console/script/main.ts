@@ -121,7 +121,10 @@ export async function send(call: string, body: Json, kind: keyof typeof IF_LOST)
     return { failure: { text: `${lost}. ${IF_LOST[kind]}` } };
   }
   const { fix, command } = advice as { fix?: string; command?: string };
-  return { failure: { text: fix ? `${error}; ${fix}` : error, command, code } };
+  // The node may have failed after it had stored the change.
+  const isInDoubt = response!.status >= 500 && kind === 'action' && call !== LOG_IN;
+  const text = `${isInDoubt ? `${IF_LOST.action} Cause: ` : ''}${error}${fix ? `; ${fix}` : ''}`;
+  return { failure: { text, command, code } };
 }
 
 /** Sends a form's call or its preview, and shows the result. */

@@ -37,6 +37,7 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
     details: [
       'With a filter, lists the matches and asks for confirmation; in scripts, pass --yes.',
       'Certificates that are already revoked are skipped, so you can rerun it after a failure.',
+      'With --key, the reason keyCompromise also replaces their earlier reason.',
       '',
       'Use --exact-name NAME for a person or a host. An address also selects what its person',
       'has under other addresses. The command fails if a filter matches no stored certificate at',
