@@ -244,7 +244,7 @@ async function checkPages(
     const filters =
       isOpen && withFilters
         ? queriesOf(route, samples).filter((each) => each !== 'format=csv')
-        : [page.load ? 'source=all' : ''];
+        : [page.load ? 'name=test' : ''];
     const queries = page.load ? filters.map((each) => `${each}&reason=1`) : filters;
     for (const path of pathsOf(pattern, samples)) {
       for (const query of queries) {

@@ -85,7 +85,8 @@ async function measure(node: AkamuProcess, rounds: number): Promise<readonly Row
       return page.split('data-title="Serial"').length - 1;
     });
     await time(`command, ${reason}`, async () => {
-      return (await akamu(`cert revoke --name ${NAME} --reason ${reason} --dry-run`)).revoked.length;
+      const { revoked } = await akamu(`cert revoke --name ${NAME} --reason ${reason} --dry-run`);
+      return revoked.length;
     });
   }
   return rows;

@@ -68,7 +68,7 @@ export function headersOfScript(script: string): Record<'poll' | 'action', Sent[
     querySelector: () => null,
     querySelectorAll: () => [],
   };
-  runInNewContext(script.replace(/^export \{.*/m, ''), {
+  runInNewContext(script.replace(/^export /gm, ''), {
     AbortSignal,
     addEventListener: () => {},
     FormData: Map.bind(undefined, []),
