@@ -299,7 +299,7 @@ suiteInChromium('pages for operators', (test, start) => {
 
       // On a phone.
       await browser.resize(360);
-      for (const { path } of PAGES.filter((page) => !page.path.includes('*'))) {
+      for (const { path } of PAGES.filter(({ section }) => section)) {
         await browser.goTo(at(path));
         const beyond = await browser.run('document.documentElement.scrollWidth - innerWidth');
         assert.ok((beyond as number) <= 0, `${path} is wider than a telephone`);

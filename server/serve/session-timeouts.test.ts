@@ -114,9 +114,9 @@ async function trafficOf(node: Member, browser: CookieBrowser) {
     orders: idIn(order),
     accounts: idIn(client.kid),
   };
-  const pages = PAGES.map(({ path }) => {
+  const pages = PAGES.map(({ path, load }) => {
     const id = new Map(Object.entries(ids)).get(path.split('/')[1]!);
-    return { path: UI + path.replace('*', id!), status: 200 };
+    return { path: UI + path.replace('*', id!) + (load ? '?name=a&reason=4' : ''), status: 200 };
   });
   const { poll, action } = headersOfScript((await browser.send(`${UI}/main.js`)).text);
   // The unknown field keeps an action from taking effect.
