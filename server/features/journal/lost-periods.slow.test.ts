@@ -12,6 +12,7 @@ import { filesOf, restore } from './testing/restore.ts';
 const REVOKE = 'cert revoke --yes --exact-name';
 const WARNING =
   /a restore may have lost certificates that were issued between .* --without-certificate/;
+const WARNING_ON_A_PAGE = new RegExp(WARNING, 's');
 
 async function countPeriods(member: Member): Promise<number> {
   const response = await member.admin('/admin/certs');
@@ -39,6 +40,10 @@ for (const what of ['the database', 'an empty host']) {
       await host.stop();
       await host.start();
       assert.match(await host.run(`${REVOKE} a.test --dry-run --json`), /^0 .*"lostPeriods"/);
+      for (const page of ['revoke', 'recall']) {
+        const preview = await host.node.admin(`/admin/ui/${page}?exactName=a.test&reason=4`);
+        assert.match(await preview.text(), WARNING_ON_A_PAGE);
+      }
       assert.match(await host.run('recall start --as r --yes --exact-name a.test'), WARNING);
       assert.match(await host.run(`${REVOKE} a.test`), /^0 .*1 certificate revoked, but any that/);
       assert.match(await host.run(`${REVOKE} a.test --json`), /^0 .*nothing to.*"lostPeriods"/);
