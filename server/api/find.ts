@@ -145,13 +145,17 @@ export async function loadRecords(
 
 /** Splits a list into chunks of equal length, padded with empty strings, which match nothing. */
 export function paddedChunks(texts: readonly string[]): readonly (readonly string[])[] {
-  const parts: string[][] = [];
   const size = texts.length > MAX_ITEMS ? LONG_LIST : SHORT_LIST;
-  for (let at = 0; at < texts.length; at += size) {
-    const part = texts.slice(at, at + size);
-    parts.push([...part, ...Array<string>(size - part.length).fill('')]);
-  }
-  return parts;
+  return chunks(texts, size).map((part) => [
+    ...part,
+    ...Array<string>(size - part.length).fill(''),
+  ]);
+}
+
+/** Splits a list into parts of `size` items, of which the last may be shorter. */
+export function chunks<T>(list: readonly T[], size: number): readonly (readonly T[])[] {
+  const length = Math.ceil(list.length / size);
+  return Array.from({ length }, (_, at) => list.slice(at * size, (at + 1) * size));
 }
 
 /** `?, ?, ?` for the values of one part. */

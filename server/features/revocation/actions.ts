@@ -4,6 +4,7 @@
 import { RECALL_PAGE } from '../../../core/features/revocation/recall.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { formatSecond } from '../../../io/printable.ts';
+import { chunks } from '../../api/find.ts';
 
 export interface Action {
   readonly kind: 'revoke' | 'recall';
@@ -46,6 +47,7 @@ export function recallOf(options: RecallOptions, nowMs: number) {
   const name = options.name ?? `recall-${formatSecond(nowMs).replace(/^\d\d|\D/g, '')}`;
   const deadlineMs = revokeInDays === undefined ? undefined : nowMs + revokeInDays * DAY_MS;
   const revokeAt = deadlineMs === undefined ? undefined : new Date(deadlineMs).toISOString();
+  const terms = { reason, explanation, revokeAt, revokeReplaced };
   const when = [
     ...(revokeReplaced ? ['an hour after it is replaced'] : []),
     ...(deadlineMs === undefined ? [] : [`on ${formatSecond(deadlineMs)} at the latest`]),
@@ -57,11 +59,7 @@ export function recallOf(options: RecallOptions, nowMs: number) {
     limit: MAX_RECALLED,
     question: (certificates) => `Ask clients to renew ${certificates} now, and ${fate}?`,
     path: `/admin/recalls/${encodeURIComponent(name)}`,
-    bodies: (all) =>
-      Array.from({ length: Math.ceil(all.length / RECALL_PAGE) }, (_, page) => {
-        const serials = all.slice(page * RECALL_PAGE, (page + 1) * RECALL_PAGE);
-        return { reason, explanation, revokeAt, revokeReplaced, serials };
-      }),
+    bodies: (all) => chunks(all, RECALL_PAGE).map((serials) => ({ ...terms, serials })),
   } satisfies Action;
   return { ...action, name };
 }

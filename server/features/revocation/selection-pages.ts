@@ -4,6 +4,7 @@
 
 import { isRevocationReason, reasonName } from '../../../core/lib/revocation-reason.ts';
 import { done, type Refusal, type Result, refusal } from '../../../core/runtime/result.ts';
+import { chunks } from '../../api/find.ts';
 import type { LocalApi } from '../../api/route.ts';
 import { BadRequest, optionalFlag, optionalText, readQuery, type Values } from '../../api/shape.ts';
 import { AdminFailure } from '../../cli/admin-client.ts';
@@ -102,21 +103,17 @@ ${items.length === 0 ? empty(`None of the matches is left to ${verb.toLowerCase(
 
 /** All pages are in the document, because a second search could find other certificates. */
 function pagesOf(items: readonly CertificateItem[], viewer: Viewer): Html {
-  const starts = Array.from(
-    { length: Math.ceil(items.length / PAGE_ROWS) },
-    (_, page) => page * PAGE_ROWS,
-  );
-  const ranges = starts.map((at) => {
-    const end = Math.min(items.length, at + PAGE_ROWS);
-    return [String(at), `${number(at + 1)} to ${number(end)}`] as const;
+  const parts = chunks(items, PAGE_ROWS);
+  const ranges = parts.map(({ length }, page) => {
+    const at = page * PAGE_ROWS;
+    return [String(at), `${number(at + 1)} to ${number(at + length)}`] as const;
   });
   const pager = html`<p class="acts pager"><button data-turn="-1">Previous</button>
 <label>Rows ${renderSelect('page', ranges, null)}</label> <button data-turn="1">Next</button></p>`;
-  const pages = starts.map((at) => {
-    const table = certificateTable(items.slice(at, at + PAGE_ROWS), viewer);
-    return html`<div data-page${at === 0 ? undefined : html` hidden`}>${table}</div>`;
+  const pages = parts.map((part, page) => {
+    return html`<div data-page${page === 0 ? undefined : html` hidden`}>${certificateTable(part, viewer)}</div>`;
   });
-  return html`${starts.length > 1 ? pager : undefined}${pages}`;
+  return html`${parts.length > 1 ? pager : undefined}${pages}`;
 }
 
 function renderWarning(warning: Warning, viewer: Viewer): Html {

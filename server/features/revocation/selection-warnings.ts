@@ -7,6 +7,7 @@ import { reasonName } from '../../../core/lib/revocation-reason.ts';
 import { pluralize } from '../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { formatSecond, printableData, quote, truncateList } from '../../../io/printable.ts';
+import { chunks } from '../../api/find.ts';
 import {
   type AdminApi,
   AdminFailure,
@@ -160,12 +161,8 @@ export function holderWarnings(items: readonly CertificateItem[], action: keyof 
 
 /** A certificate is in one recall at a time. */
 export function recallWarnings(items: readonly CertificateItem[]): readonly Warning[] {
-  return [
-    ...Map.groupBy(
-      items.filter(({ recall }) => recall),
-      ({ recall }) => recall!.id,
-    ),
-  ].map(([id, { length }]) => ({
+  const recalls = items.flatMap(({ recall }) => recall ?? []);
+  return [...Map.groupBy(recalls, ({ id }) => id)].map(([id, { length }]) => ({
     problem: `the recall ${id} has ${length} of these certificates, and the new terms replace any revocation that it has planned for them`,
   }));
 }
@@ -183,11 +180,8 @@ export async function sameKeyWarnings(
     await inParallel(keyFilters(items), async (key) => {
       // Counting is much faster than listing, and most keys are in no other certificate.
       const { total } = await callRoute(api, 'GET /admin/certs', { key, ...ONLY_TOTAL });
-      if (
-        total?.count === key.split(',').flatMap((each) => byKey.get(each)).length &&
-        !total.isCapped
-      )
-        return;
+      const own = key.split(',').flatMap((each) => byKey.get(each));
+      if (total?.count === own.length && !total.isCapped) return;
       const found = await fetchLive(api, { key }, Infinity);
       others.push(...found.items.filter(({ serial }) => !selected.has(serial)));
     });
@@ -211,7 +205,5 @@ export async function sameKeyWarnings(
 /** Values of the filter `key` that together cover these certificates. */
 function keyFilters(items: readonly CertificateItem[]): readonly string[] {
   const keys = [...new Set(items.map(({ key }) => key))];
-  const filters: string[] = [];
-  while (keys.length > 0) filters.push(keys.splice(-KEYS_AT_ONCE).join());
-  return filters;
+  return chunks(keys, KEYS_AT_ONCE).map((part) => part.join());
 }

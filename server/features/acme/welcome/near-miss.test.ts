@@ -32,7 +32,7 @@ test('a browser gets a page that links to the start page, and a program gets JSO
     [node.url, '/admin/ui/audits?text=a/b/'],
     [node.url, '/admin/ui/certificates/a/b'],
     [node.acmeUrl, '/login'],
-    [node.acmeUrl, '/login/nobody'],
+    [node.acmeUrl, '/login/unknown'],
     [node.acmeUrl, '/ca/rot'],
   ] as const) {
     const page = await fetch(origin + path, { headers: BROWSER });
