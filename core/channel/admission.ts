@@ -18,7 +18,7 @@ export interface Hello {
   readonly descriptor: NodeDescriptor;
   /** The sender's descriptor of the receiver; null if it has none or would only repeat it. */
   readonly known: NodeDescriptor | null;
-  /** Earlier releases neither send nor read it. */
+  /** Optional, so that a node can meet a peer of any protocol, and report that it differs. */
   readonly presence?: Presence | undefined;
 }
 

@@ -35,7 +35,7 @@ export const REFUSALS: {
   /** Also for a handshake or a join request. */
   secret: {
     status: 424,
-    line: 'gossip: the sender has an outdated cluster secret, or runs a release before 0.8',
+    line: 'gossip: the sender has an outdated cluster secret',
   },
   replay: { status: 425, line: 'gossip: duplicate message' },
   freshness: { status: 412, line: 'gossip: message timestamp is out of range; check the clocks' },

@@ -6,7 +6,7 @@
 /** One rotation of the cluster secret. */
 export interface Secret {
   readonly fingerprint: string;
-  /** Sealed messages prove it, because every member supported that when it was created. */
+  /** Sealed messages prove it. That holds for those from a rekey since release 0.8. */
   readonly isEnforced: boolean;
 }
 
@@ -15,7 +15,7 @@ export function shareId(node: string, fingerprint: string): string {
   return `${node}/${fingerprint}`;
 }
 
-/** A refused node of 0.9 or earlier may pause for half this long, at the default gossip interval. */
+/** How long a refusal is reported, unless the member proves the secret. */
 const OUTDATED_MS = 600_000;
 
 export class Secrets {

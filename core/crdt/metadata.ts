@@ -26,7 +26,6 @@ const VECTORS = [
   ['floor', 'gcWatermark'],
   ['ahead', 'ahead'],
 ] as const;
-/** Not under `replica/`, where older versions reject keys that they do not know. */
 const MANIFEST = 'manifest/';
 const CURSOR = 'cursor/';
 const SINGLE_NODE = 'single-node-origin';

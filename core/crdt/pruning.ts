@@ -26,7 +26,7 @@ export interface Watermark {
   readonly beforeMs: number;
 }
 
-/** Not persisted, because an earlier release may use the database between two starts. */
+/** Not persisted: a start-up task loads the watermark from its record. */
 export interface Pruning extends Watermark {
   /** This node stores no prunable record that ended before this time. At most `beforeMs`. */
   readonly doneMs: number;

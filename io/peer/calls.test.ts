@@ -2,7 +2,6 @@
 
 import { test } from 'uvu';
 import { ChannelRefusal } from '../../core/channel/refusal.ts';
-import type { Call } from '../../core/runtime/peer-call.ts';
 import { createMetrics } from '../metrics.ts';
 import { assertRunsAgain } from '../testing/budget.ts';
 import { SILENT_LOG } from '../testing/logs.ts';
@@ -12,13 +11,20 @@ import { PeerLog } from './peer-log.ts';
 
 test('after any failures, a missing session key is fetched again, and callers share the sync', () =>
   assertRunsAgain((hold) => {
+    let syncs = 0;
     const channel = {
       sealFast: () => Promise.reject(new ChannelRefusal('no-fast-key')),
-      sealSync: () => hold().then(() => Promise.reject(new ChannelRefusal('busy'))),
+      sealSync: async () => {
+        if (syncs++ > 0) await hold();
+        throw new ChannelRefusal('busy');
+      },
+      sightings: { noteFailure: () => {} },
     } as unknown as Channel;
     const calls = new Calls(channel, new PeerLog(SILENT_LOG), createMetrics());
-    const call = { method: 'poll', peer: 'b', url: 'http://127.0.0.1:1', body: { ask: {} } };
-    return () => calls.call(call as unknown as Call);
+    const to = { peer: 'b', url: 'http://127.0.0.1:1' };
+    // The fetch repeats the last sync request.
+    calls.sync({ kind: 'send-sync', ...to, ask: {}, push: null, isBrief: false }).catch(() => {});
+    return () => calls.call({ kind: 'call', method: 'poll', ...to, body: {} });
   }));
 
 test.run();

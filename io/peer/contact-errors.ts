@@ -24,8 +24,8 @@ export const OUTDATED_SECRET = {
   fix: 'keep clients away, copy cluster-secret.pem from a current node, and restart this one',
 } as const;
 export const OUTDATED_PEER = {
-  problem: 'has an outdated cluster secret, or runs a release before 0.8',
-  fix: 'if it is yours, give it the current cluster-secret.pem or upgrade it, and restart it',
+  problem: 'has an outdated cluster secret',
+  fix: 'if it is yours, give it the current cluster-secret.pem and restart it',
 } as const;
 
 /** A peer has refused our secret. That response is unauthenticated, so it only leads to advice. */

@@ -1,7 +1,7 @@
 // Sends fast-channel calls over one multiplexed connection per peer, which costs less CPU than
 // an HTTP request for each. The first call is a plain POST, and the upgrade starts beside it.
 // Invariant: a call waits for an upgrade only briefly. Without a usable connection it is a plain
-// POST, so older nodes and proxies that refuse the upgrade keep working.
+// POST, so proxies that refuse the upgrade keep working.
 
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';

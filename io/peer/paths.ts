@@ -26,7 +26,7 @@ export const GOSSIP_PATHS: Readonly<Record<GossipPathName, GossipPath>> = {
     maxBytes: 16 * 1024 * 1024,
     timeoutMs: 20_000,
   },
-  /** Short, latency-sensitive calls, such as nonce redemption and syncing recent writes. */
+  /** Short, latency-sensitive calls, such as forwarding a request and syncing recent writes. */
   fast: {
     path: '/admin/gossip/fast',
     type: FAST_TYPE,

@@ -180,7 +180,7 @@ export function handleRequest(tx: Transaction, input: ClientRequest): TaskOutcom
  * nonce (RFC 8555 §6.5), because the request may have spent one.
  */
 export function rejectRequest(node: Context, isPost: boolean, error: Answer): WebResponse {
-  const nonce = isPost ? noncesOf(node).issue(node.now.monoMs, node.replica.seq) : undefined;
+  const nonce = isPost ? noncesOf(node).issue(node.now.monoMs) : undefined;
   return renderAnswer(node.policy, error, {
     route: 'none',
     indexLink: true,
@@ -212,7 +212,10 @@ export function routeName(target: string): string | undefined {
   return findRoute(splitOnce(target, '?')[0])?.route.name;
 }
 
-/** Turns a request away if this node has stopped, or may lack records that the answer depends on. */
+/**
+ * Turns a request away if this node has stopped, may lack records that the answer depends on, or
+ * refuses the peer that has forwarded it.
+ */
 function admit(tx: Transaction, { web, via }: ClientRequest): WebResponse | undefined {
   const { gossip } = tx.node;
   if (gossip === undefined) return undefined;
@@ -223,7 +226,8 @@ function admit(tx: Transaction, { web, via }: ClientRequest): WebResponse | unde
       tx.now.monoMs + (via.isSpent ? ACME_LIMITS.relayedSpentMs : ACME_LIMITS.relayedMs);
   }
   const mayAnswer = gossip.isSynced || !readsRecords(web);
-  if (mayAnswer && !gossip.membership.isStopped) return undefined;
+  const isRefused = via !== undefined && gossip.refuses(via.from);
+  if (mayAnswer && !gossip.membership.isStopped && !isRefused) return undefined;
   const busy = notReadyAnswer(tx);
   return { ...rejectRequest(tx.node, web.method === 'POST', busy), handedBack: 'not taken' };
 }
@@ -357,11 +361,9 @@ function frame(
   problemType: string | undefined,
 ): WebResponse {
   const needsNonce = web.method === 'POST' || route?.name === 'new-nonce';
-  // Include this transaction's own writes, which get their dots when it commits.
-  const position = tx.replica.seq + tx.drafts.size;
   return renderAnswer(tx.policy, content, {
     route: route?.name ?? 'none',
-    nonce: needsNonce ? noncesOf(tx.node).issue(tx.now.monoMs, position) : undefined,
+    nonce: needsNonce ? noncesOf(tx.node).issue(tx.now.monoMs) : undefined,
     indexLink: web.target.startsWith('/acme/') && route?.name !== 'directory',
     problem: problemType,
   });

@@ -34,17 +34,9 @@ export interface LogAnswer {
   readonly votes: Votes | null;
   /** `same`: the batch that the requester already has. */
   readonly batch: Batch | 'same' | null;
-  /** The digest of the batch that a voter at the same index has accepted. */
-  readonly accepted: string | null;
 }
 
-export const NO_ANSWER: LogAnswer = {
-  size: null,
-  isFork: false,
-  votes: null,
-  batch: null,
-  accepted: null,
-};
+export const NO_ANSWER: LogAnswer = { size: null, isFork: false, votes: null, batch: null };
 
 const NAME = /^[A-Za-z0-9_-]{1,64}$/;
 /** The entry's name, as in `LoggedEntry`, followed by the entry itself. */
@@ -78,21 +70,21 @@ export function readQuestion(json: Json, from: string): LogQuestion | undefined 
   return { ...standing, kind: 'vote', question: { kind, place, ballot, batch: proposed } };
 }
 
-export function answerToJson({ size, isFork, votes, batch, accepted }: LogAnswer): Json {
+/** The protocol requires the member `accepted`, which no node uses. */
+export function answerToJson({ size, isFork, votes, batch }: LogAnswer): Json {
   const encoded = batch === null || batch === 'same' ? batch : batchToJson(batch);
-  return { size, isFork, votes: votes && votesToJson(votes), batch: encoded, accepted };
+  return { size, isFork, votes: votes && votesToJson(votes), batch: encoded, accepted: null };
 }
 
 /** Undefined if the response is malformed. */
 export function readAnswer(json: Json, { place }: LogQuestion): LogAnswer | undefined {
   if (!isJsonObject(json)) return undefined;
-  const { size, isFork, votes, batch, accepted } = json;
+  const { size, isFork, votes, batch } = json;
   if ((size !== null && !isIndex(size)) || typeof isFork !== 'boolean') return undefined;
   const parsed = votes === null ? null : readVotes(votes);
   const chosen = batch === null || batch === 'same' ? batch : readBatch(batch, place);
   if (parsed === undefined || chosen === undefined) return undefined;
-  if (accepted !== null && !isHash(accepted)) return undefined;
-  return { size, isFork, votes: parsed, batch: chosen, accepted };
+  return { size, isFork, votes: parsed, batch: chosen };
 }
 
 function batchToJson({ entries, voters }: Batch): JsonObject {

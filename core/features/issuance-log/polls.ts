@@ -103,11 +103,9 @@ export function answerPoll(
   const isSure = isReady && !log.mayHaveLostVotes && log.durable.votes.voters.includes(from);
   const mayVote = isSure && request.kind === 'vote' && isEpochInRange(log, request.question);
   if (!mayVote) {
-    // The learners of earlier releases count accepted batches and lost votes.
     const { votes } = log.durable;
-    const accepted = votes.accepted && digestOf(tx, votes.accepted.batch);
     const hasForgotten = request.kind === 'learn' && !hasAllVotes(votes);
-    return reply({ ...NO_ANSWER, size, accepted, votes: hasForgotten ? votes : null });
+    return reply({ ...NO_ANSWER, size, votes: hasForgotten ? votes : null });
   }
   advance(tx, log, { kind: 'asked', from, question: request.question });
   return reply({ ...NO_ANSWER, size, votes: log.durable.votes });

@@ -119,7 +119,7 @@ test('a backlog is saved only if it is complete and small, and was not saved rec
   }
 });
 
-test('the saved backlog has the fields that earlier releases read and write', () => {
+test('the saved backlog keeps the names of its stored fields', () => {
   const rig = new Rig({ node: 'a', policy });
   issue(rig, 'one.test');
   pass(rig, 70);

@@ -19,7 +19,7 @@ import { LOG_LIMITS } from './limits.ts';
 import { logOf } from './replica.ts';
 import { indexKey, knownKey } from './rows.ts';
 
-/** The saved backlog. Earlier releases store it too, so its fields keep their names. */
+/** The saved backlog. It is stored, so its fields keep their names. */
 type Known = {
   /** The version vector. */
   readonly seen: { readonly [origin: string]: number };

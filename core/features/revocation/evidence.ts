@@ -1,7 +1,6 @@
 // The evidence that imported certificates were not revoked, for each issuer: the scope and date of
 // each imported CRL, and what administrators have vouched for. coverage.ts draws the conclusions.
-// Invariant: evidence is only added, and changes no certificate's status. Earlier releases store it
-// without reading it, so it needs no feature gate.
+// Invariant: evidence is only added, and changes no certificate's status.
 
 import { canonical } from '../../crdt/canonical.ts';
 import { isTimestamp, timestampMs } from '../../crdt/hlc.ts';

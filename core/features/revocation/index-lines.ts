@@ -1,7 +1,7 @@
 // The lines of an imported index.txt that could not be applied. Each may stand for a certificate that
 // clients accept, although it is missing here or the old CA has withdrawn it.
-// Invariant: a line changes no certificate's status. Earlier releases store it without reading it, so
-// it needs no feature gate. It must not expire or be deleted, or their digests would differ from ours.
+// Invariant: a line changes no certificate's status. It must not expire or be deleted, because a node
+// that does not know its kind keeps it, and the digests would differ.
 
 import { canonical, sameJson } from '../../crdt/canonical.ts';
 import { field, kind, type Value } from '../../crdt/kind.ts';

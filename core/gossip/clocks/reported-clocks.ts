@@ -13,7 +13,7 @@ interface Reading {
 }
 
 interface Clocks {
-  /** Its wall clock in its last complete response. Earlier releases send none. */
+  /** Its wall clock in its last complete response. */
   wall?: Reading | undefined;
   /** Its expiry clock (expiry-clock.ts) in its last valid message; 0 if it has none yet. */
   expiry?: Reading | undefined;

@@ -73,7 +73,7 @@ export class Aliases {
   }
 }
 
-/** Earlier releases forward any value, so a malformed one is ignored and not rejected. */
+/** The field accepts any value, so a malformed one is ignored and not rejected. */
 function readAliases(stored: Json | undefined): readonly Alias[] {
   const value = registerValue(stored);
   return Array.isArray(value) ? value.filter(isAlias) : [];

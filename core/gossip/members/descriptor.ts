@@ -35,7 +35,7 @@ export const NODE = kind('node', {
   fields: {
     descriptor: field.last(),
     status: field.status('member', 'removed'),
-    /** No longer written, but older nodes know it. */
+    /** Only stored records have it. */
     incarnation: field.max,
     /** See announcements.ts. */
     announcement: field.opaque(),

@@ -162,7 +162,7 @@ test('a copy that no peer sees yields when it is overtaken again after two renew
   }
 });
 
-test('a node that peers of an earlier release call does not yield to a later copy', () => {
+test('a node that its peers call does not yield to a later copy', () => {
   const cluster = new Cluster(['a', 'b']);
   cluster.run(3);
   const rig = cluster.rig('a');

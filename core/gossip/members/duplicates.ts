@@ -39,7 +39,7 @@ export interface Situation {
   /** The configured and discovered URLs. */
   readonly listed: readonly string[];
   readonly rotationMs: number;
-  /** Peers start syncs with this process. Those of earlier releases give no other evidence. */
+  /** Peers start syncs with this process. */
   readonly isCalled: boolean;
 }
 
@@ -69,7 +69,7 @@ interface Inquiry {
   url: string;
   /** Undefined until the first handshakes are sent. */
   sinceMonoMs?: number;
-  /** By peer ID. A peer of an earlier release reports no sightings. */
+  /** By peer ID. */
   readonly reports: Map<string, { sightings: readonly Sighting[]; monoMs: number }>;
   /** The URLs at which a handshake has ended. */
   readonly ended: Set<string>;
@@ -193,7 +193,7 @@ export class Duplicates {
 
   /** `alone` ends the inquiry. */
   #judge(inquiry: Inquiry, evidence: Evidence): 'yield' | 'alone' | undefined {
-    const { views, rivals, met, hasWaited, isAnswered, situation } = evidence;
+    const { views, rivals, met, hasWaited, situation } = evidence;
     this.#isCopySeen = rivals.length > 0;
     if (this.#isCopySeen) {
       const contests = rivals.map((rival) => pairsOf(rival, views));
@@ -205,11 +205,11 @@ export class Duplicates {
     }
     const { monoMs, peers, isCalled } = situation;
     const getsCalls = isCalled && !met?.isAtOwnUrl;
-    const isVouchedFor = views.length > 0 || (isAnswered && getsCalls);
+    const isVouchedFor = views.length > 0;
     inquiry.mayRenew = isVouchedFor;
     // If the peers that were calling this process are all silent, it waits for their return.
     if (met !== undefined && !isVouchedFor)
-      return isAnswered || peers.size === 0 || (hasWaited && !getsCalls) ? 'yield' : undefined;
+      return peers.size === 0 || (hasWaited && !getsCalls) ? 'yield' : undefined;
     const renewals = this.#renewalsMonoMs.filter((each) => monoMs - each < RENEWAL_WINDOW_MS);
     // The copy that the peers call outlasts one that they do not.
     if (this.#isOutdated && renewals.length >= (isCalled ? 2 : 1) * MAX_RENEWALS) return 'yield';
@@ -225,8 +225,6 @@ class Evidence {
   readonly elapsedMs: number;
   readonly isComplete: boolean;
   readonly hasWaited: boolean;
-  /** Some peer has answered, with or without sightings. */
-  readonly isAnswered: boolean;
   readonly met: Inquiry['met'];
   readonly views: readonly View[];
   /** The other processes that run and have not yielded. */
@@ -245,7 +243,6 @@ class Evidence {
     const recent = [...reports].filter(([peer, report]) => {
       return peers.has(peer) && monoMs - report.monoMs < RECENT_MS;
     });
-    this.isAnswered = recent.length > 0;
     this.views = recent.flatMap(([, { sightings }]) => {
       const [own, ...others] = sightings;
       return own ? { own, others: others.filter(({ silentMs }) => silentMs < this.goneMs) } : [];

@@ -6,8 +6,7 @@
 // tomorrow. So unlike a removal, a replacement is not final. The node's messages are still accepted,
 // and the first one makes it a member again, with all its writes.
 //
-// The mark is the member `replacedBy` inside the descriptor register. Earlier releases replicate and
-// ignore it, so it needs no feature gate, which a node that is gone could never open.
+// The mark is the member `replacedBy` inside the descriptor register.
 // Invariant: a wrong replacement loses no data and stops no node.
 
 import { last } from '../../crdt/lattice.ts';

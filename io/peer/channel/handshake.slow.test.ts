@@ -43,10 +43,13 @@ test('an inquiry is answered with sightings, which are bound to their message', 
   refused('identity', () => alice.concludeHandshake(inquiry, body, inquiry.presence));
   const [own] = alice.concludeHandshake(inquiry, body, presence).sightings!;
   assert.equal([own!.process, own!.hasYielded], [alice.boot, true]);
-  assert.not(bob.answerHandshake(inquiry.body).isIgnored, 'as from an earlier release');
+  assert.not(
+    bob.answerHandshake(inquiry.body).isIgnored,
+    'without the header, it is an ordinary handshake',
+  );
 });
 
-test('a handshake has only the members that the first releases require', () => {
+test('a handshake has the same members in every protocol', () => {
   const { body, presence } = alice.introduce('', 'active');
   for (const each of [body, bob.answerHandshake(body, presence).body]) {
     const members = Object.keys(JSON.parse(Buffer.from(each).toString())).sort();

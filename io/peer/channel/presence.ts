@@ -1,7 +1,5 @@
-// The part of a handshake that tells copies of a node apart. It travels in a header, because the
-// first two releases reject a body with unknown members.
-// Invariant: it is accepted only with the body that it was made for. Without it, a handshake is
-// like that of an earlier release.
+// The part of a handshake that tells copies of a node apart. It travels in a header.
+// Invariant: it is accepted only with the body that it was made for.
 
 import { createHmac } from 'node:crypto';
 import type { Presence } from '../../../core/channel/admission.ts';

@@ -1,6 +1,5 @@
-// Random keys that begin with a fixed marker, much as TLS 1.3 marks the server's random value. The
-// marker calls for the rules of protocol 5 wherever the key goes. Earlier releases store and forward
-// it like any other key, whereas they would drop a flag beside it, or reject the message.
+// Random keys that begin with a fixed marker, much as TLS 1.3 marks the server's random value. Sealed
+// messages prove a cluster secret only if it is marked, and protocol 5 requires marked session keys.
 
 import { randomBytes } from 'node:crypto';
 import { concatBytes, equalBytes, toUtf8 } from '../../../core/lib/bytes.ts';

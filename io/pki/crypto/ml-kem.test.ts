@@ -1,4 +1,4 @@
-// The ML-KEM of Node.js and of noble interoperate. Peers of earlier releases may use noble's.
+// The ML-KEM of Node.js and of noble interoperate.
 
 import { ml_kem768 } from '@noble/post-quantum/ml-kem.js';
 import { test } from 'uvu';

@@ -55,6 +55,7 @@ export async function fullStatus(
     ...(reason !== undefined && { ready: false, reason, isCutOff }),
     members,
     strangers,
+    features: [],
     needsPeer,
     secretRefusedBy: urls.filter(calls.refusesSecret),
     reasons: Object.fromEntries([...known, ...copied]),

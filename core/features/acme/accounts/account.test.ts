@@ -1,6 +1,5 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { registerValue } from '../../../crdt/lattice.ts';
 import { Client, path, type Reply } from '../../../testing/client.ts';
 import { accepted, refused } from '../../../testing/expect.ts';
 import { BASE_URL, PRIMITIVES, Rig } from '../../../testing/rig.ts';
@@ -258,26 +257,25 @@ test('RFC 8555 §7.1.2.1: a page after the end is empty', () => {
 
 function withDashedHash(rig: Rig) {
   const client = new Client(rig, true);
-  return { client, legacyId: accountIdsFor(PRIMITIVES, client.thumbprint)[0]! };
+  return { client, dashedId: accountIdsFor(PRIMITIVES, client.thumbprint)[0]! };
 }
 
-test('a new account ID never begins with a dash, and older nodes can find it by its key', () => {
+test('a new account ID never begins with a dash, and is found by its key', () => {
   const rig = new Rig();
-  const { client, legacyId } = withDashedHash(rig);
+  const { client, dashedId } = withDashedHash(rig);
   accepted(client.register(), 201);
-  const id = `0${legacyId.slice(1)}`;
+  const id = `0${dashedId.slice(1)}`;
   assert.is(client.kid, `${BASE_URL}/acme/account/${id}`);
-  assert.is(registerValue(rig.record('key', client.thumbprint).fields['account']), id);
   assert.is(accepted(client.register()).header('location'), client.kid);
 });
 
 test('an account that an earlier release created with a leading dash keeps its ID', () => {
-  const { client, legacyId } = withDashedHash(new Rig());
+  const { client, dashedId } = withDashedHash(new Rig());
   client.register();
   const account = [...client.rig.database.values()].find(({ kind }) => kind === 'account')!;
-  const database = new Map([[`account/${legacyId}`, { ...account, id: legacyId }]]);
+  const database = new Map([[`account/${dashedId}`, { ...account, id: dashedId }]]);
   client.rig = new Rig({ database });
-  assert.is(accepted(client.register()).header('location'), `${BASE_URL}/acme/account/${legacyId}`);
+  assert.is(accepted(client.register()).header('location'), `${BASE_URL}/acme/account/${dashedId}`);
   accepted(client.order(['x.example.com']), 201);
 });
 

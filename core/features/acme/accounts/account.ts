@@ -1,6 +1,5 @@
 // Accounts (RFC 8555 §7.3): creation, lookup by key, contacts, terms, deactivation. The id is
-// derived from the first key, so two nodes that register the same key create the same account
-// (for the exception during an upgrade, see `accountIdsFor`).
+// derived from the first key, so two nodes that register the same key create the same account.
 // Invariant: a key belongs to at most one account. A node may have missed a key change, so it syncs
 // with its peers before it binds a key. A partitioned node binds the key anyway.
 
@@ -17,7 +16,7 @@ import { HeldProblem, isKeyHeld } from '../held.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { enforceAccountLimit, enforceUpdateLimit } from '../orders/rules.ts';
 import type { Policy } from '../policy.ts';
-import { ACCOUNT, KEY, ORDER } from '../records/kinds.ts';
+import { ACCOUNT, ORDER } from '../records/kinds.ts';
 import { accountStatus, loadAuthorizations, orderSpec, orderStatus } from '../records/records.ts';
 import { type AccountCall, requireValid, type SignedCall, type WithPayload } from '../request.ts';
 import { answer, type Outcome } from '../web/answer.ts';
@@ -54,8 +53,6 @@ export function newAccount(call: WithPayload<SignedCall>): Outcome {
   if (afterHeld(tx, accounts) || isKeyHeld(tx, key.spkiHash)) throw new HeldProblem('this key');
   const eab = bindExternalAccount(call, signed, id);
   const at = tx.timestamp();
-  // Older nodes would derive another ID, so they need this record to find the account by its key.
-  if (ids.length > 1) tx.put(KEY, key.thumbprint, { account: first(at, id) });
   tx.create(ACCOUNT, id, {
     made: first(at, {
       createdMs: tx.now.wallMs,

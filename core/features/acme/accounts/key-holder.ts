@@ -15,8 +15,8 @@ import { accountKey } from '../records/records.ts';
  */
 export function accountIdsFor(primitives: Primitives, thumbprint: string): readonly string[] {
   const hash = primitives.sha256(`account/${thumbprint}`).subarray(0, 20);
-  const legacy = toBase64Url(hash);
-  return legacy.startsWith('-') ? [legacy, toId(hash)] : [legacy];
+  const plain = toBase64Url(hash);
+  return plain.startsWith('-') ? [plain, toId(hash)] : [plain];
 }
 
 /**

@@ -210,7 +210,7 @@ test('RFC 8555 §7.1.3: an order expires with its authorizations, and shows that
   assert.match(look(client, order)['error'].detail, /order has expired/);
 });
 
-test("RFC 8555 §7.1.6: an older node's order becomes invalid if it outlives its authorization", () => {
+test('RFC 8555 §7.1.6: an order of an earlier release becomes invalid if it outlives its authorization', () => {
   const { client, rig } = registered({ authorizationExpiryMs: 3_600_000 });
   const order = client.order(['a.example.com']).body;
   const record = rig.record('order', order['finalize'].split('/').at(-2));

@@ -1,7 +1,6 @@
 // Identifies the node that created an order or authorization. The object's id starts with a tag:
 // the first characters of the node id (not of the incarnation). A certificate URL has its order's
-// tag in the query, because older versions know no other paths. Objects created in single-node
-// mode, or before tags existed, have none.
+// tag in the query. Objects created in single-node mode, or before tags existed, have none.
 // Invariant: a tag is only a hint for forwarding; two nodes may share one.
 
 import type { RecordKey } from '../../../crdt/record.ts';

@@ -12,7 +12,7 @@ test('counts compare as numbers, and a count that was used twice disables the ke
   assert.is(agreedFingerprint(relisted(key(['a:2:x', 'a:2:y']), 'a', 'y')!), 'y');
 });
 
-test('a full set disables the key, and older versions still accept it as an unknown field', () => {
+test('a full set disables the key, and fits the limit of an unknown field', () => {
   let entries: readonly string[] = [];
   const fingerprint = 'f'.repeat(LISTING_CHARACTERS);
   for (let node = 0; node <= MAX_SET_MEMBERS; node++) {

@@ -9,7 +9,7 @@ import { EAB } from './kinds.ts';
 
 /** The fingerprint of a key that a node has removed from its file. */
 export const REMOVED = '';
-/** Characters kept of node ids and fingerprints, so a full set fits older versions' size limit. */
+/** Characters kept of node ids and fingerprints, so that a full set fits its field. */
 export const LISTING_CHARACTERS = 16;
 
 const ENTRY = /^([\w-]+):(\d{1,9}):([\w-]*)$/;

@@ -1,5 +1,5 @@
 // A revocation as one text, `ISSUER TIME REASON`, followed by the certificate's expiry if that is
-// known. Earlier releases ignore the expiry.
+// known.
 
 import { time } from '../../../crdt/shape.ts';
 import { isRevocationReason } from '../../../lib/revocation-reason.ts';

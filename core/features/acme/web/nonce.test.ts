@@ -36,7 +36,7 @@ test('invalid parameters for a nonce book fail an assertion', () => {
 
 test('RFC 8555 §6.5: a nonce that we did not issue is rejected', () => {
   const nonces = book();
-  const real = nonces.issue(0, 0);
+  const real = nonces.issue(0);
   for (const text of ['', 'A', 'AAAA', real.slice(4), `${real}AAAA`, `${real}=`, 'A'.repeat(60)]) {
     refused(nonces, text, /not issued by this server/);
   }
@@ -45,7 +45,7 @@ test('RFC 8555 §6.5: a nonce that we did not issue is rejected', () => {
 
 test('a nonce with any one bit flipped is refused', () => {
   const nonces = book();
-  const bytes = fromBase64Url(nonces.issue(0, 0))!;
+  const bytes = fromBase64Url(nonces.issue(0))!;
   for (let bit = 0; bit < bytes.length * 8; bit++) {
     const turned = Uint8Array.from(bytes, (byte, i) => {
       return i === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte;
@@ -55,7 +55,7 @@ test('a nonce with any one bit flipped is refused', () => {
 });
 
 test('a nonce from another key, another node or an earlier process is rejected', () => {
-  const nonce = book().issue(0, 0);
+  const nonce = book().issue(0);
   refused(book({ key: new Uint8Array(32) }), nonce, /not issued by this server/);
   refused(book({ issuer: new Uint8Array(8) }), nonce, /node that issued/);
   refused(book({ boot: new Uint8Array(4) }), nonce, /before the server restarted/);
@@ -63,20 +63,20 @@ test('a nonce from another key, another node or an earlier process is rejected',
 
 test('RFC 8555 §6.5: a nonce is single-use', () => {
   const nonces = book();
-  const nonce = nonces.issue(0, 0);
+  const nonce = nonces.issue(0);
   spend(nonces, nonce);
   refused(nonces, nonce, /already been used/);
 });
 
 test('reading a nonce does not use it up', () => {
   const nonces = book();
-  const nonce = nonces.issue(0, 0);
+  const nonce = nonces.issue(0);
   for (let i = 0; i < 3; i++) assert.ok(nonces.read(nonce, 0).ok);
 });
 
 test('spending a nonce twice fails an assertion', () => {
   const nonces = book();
-  const reading = nonces.read(nonces.issue(0, 0), 0);
+  const reading = nonces.read(nonces.issue(0), 0);
   if (!reading.ok) throw new Error(reading.reason);
   nonces.spend(reading.counter);
   assert.throws(() => nonces.spend(reading.counter), /spent twice/);
@@ -84,20 +84,20 @@ test('spending a nonce twice fails an assertion', () => {
 
 test('RFC 8555 §6.5.1: nonces can be sent in any order', () => {
   const nonces = book();
-  const issued = Array.from({ length: 40 }, (_, i) => nonces.issue(0, i));
+  const issued = Array.from({ length: 40 }, () => nonces.issue(0));
   for (const nonce of [...issued].reverse()) spend(nonces, nonce);
   for (const nonce of issued) refused(nonces, nonce, /already been used/);
 });
 
 test('a nonce that has left the window is refused, spent or not', () => {
   const nonces = book({}, 8);
-  const [spent, unspent] = [nonces.issue(0, 0), nonces.issue(0, 0)];
+  const [spent, unspent] = [nonces.issue(0), nonces.issue(0)];
   spend(nonces, spent);
-  for (let i = 0; i < 6; i++) nonces.issue(0, 0);
+  for (let i = 0; i < 6; i++) nonces.issue(0);
   assert.ok(nonces.read(unspent, 0).ok, 'the window has room for eight');
-  nonces.issue(0, 0);
+  nonces.issue(0);
   refused(nonces, spent, /has expired/);
-  nonces.issue(0, 0);
+  nonces.issue(0);
   refused(nonces, unspent, /has expired/);
 });
 
@@ -106,7 +106,7 @@ test('each nonce is accepted at most once, however often the window wraps around
   const uses = new Map<string, number>();
   const issued: string[] = [];
   for (let i = 0; i < 500; i++) {
-    issued.push(nonces.issue(0, i));
+    issued.push(nonces.issue(0));
     for (const back of [0, 3, 3, 9, 15, 16, 17]) {
       const nonce = issued[issued.length - 1 - back];
       const reading = nonce === undefined ? undefined : nonces.read(nonce, 0);
@@ -121,14 +121,14 @@ test('each nonce is accepted at most once, however often the window wraps around
 
 test('a nonce expires exactly at the end of its lifetime', () => {
   const nonces = book();
-  const nonce = nonces.issue(5_400, 0);
+  const nonce = nonces.issue(5_400);
   assert.ok(nonces.read(nonce, 5_000 + HOUR_MS).ok);
   refused(nonces, nonce, /has expired/, 5_001 + HOUR_MS);
 });
 
 test('RFC 8555 §6.5.1: a nonce is base64url, and no two are equal', () => {
   const nonces = book();
-  const issued = Array.from({ length: 200 }, () => nonces.issue(0, 1));
+  const issued = Array.from({ length: 200 }, () => nonces.issue(0));
   for (const nonce of issued) assert.match(nonce, /^[A-Za-z0-9_-]{60}$/);
   assert.is(new Set(issued).size, 200);
   assert.is(nonces.issued, 200);

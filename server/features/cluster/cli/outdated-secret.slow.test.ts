@@ -71,7 +71,7 @@ test('an old invitation and an old snapshot are told of their secret, and how to
   await b.start();
   for (const command of ['cluster status', 'cluster rekey --yes']) {
     await says(b, command, OWN);
-    await says(a, command, /has an outdated cluster secret, or runs a release before 0.8/);
+    await says(a, command, /has an outdated cluster secret/);
   }
   for (const command of ['status', 'ready']) await says(b, command, OWN);
   assert.match(b.logTail(), OWN);

@@ -4,6 +4,7 @@
 // Never here: the cluster's rules (core/features/cluster/commands.ts says what the answer holds).
 
 import { DUPLICATE_FIX } from '../../../../core/gossip/members/duplicates.ts';
+import { protocolFix } from '../../../../core/gossip/versions/protocol.ts';
 import type { NextStep } from '../../../../core/lib/explanation.ts';
 import { formatDuration, formatOffset, pluralize } from '../../../../core/lib/time.ts';
 import { OUTDATED_PEER, OUTDATED_SECRET } from '../../../../io/peer/contact-errors.ts';
@@ -149,7 +150,9 @@ function ownState(status: ClusterStatus): NodeState {
     return { ...self, ...outdatedSecret(node, OUTDATED_SECRET.problem, OUTDATED_SECRET.fix) };
   if (ready && hasOddSetting(status, node)) return { ...self, ...SETTINGS_DIFFER };
   if (ready) return { ...self, text: 'ready', tone: 'good' };
-  const hasNoSource = status.awaitsData && !status.source && !status.sharedNames?.length;
+  const hasOtherCause =
+    !!status.sharedNames?.length || status.members.some((each) => each.otherProtocol !== undefined);
+  const hasNoSource = status.awaitsData && !status.source && !hasOtherCause;
   const awaited = hasNoSource ? status.missingPeers?.join(', ') : undefined;
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}${awaited ? ` (${awaited})` : ''}`;
   const cutOffFix = status.isCutOff && { fix: 'start or reconnect a peer' };
@@ -186,7 +189,7 @@ function unknownPeerState(status: ClusterStatus, url: string): NodeState {
 }
 
 function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
-  const { node, url, blocked, reachable, lagEvents } = member;
+  const { node, url, blocked, reachable, lagEvents, otherProtocol } = member;
   const name = nodeName(status.names, node);
   if (status.secretRefusedBy?.includes(url)) return REFUSING;
   if (member.hasOutdatedSecret)
@@ -195,6 +198,12 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
       `${name}, or a copy of it, ${OUTDATED_PEER.problem}`,
       OUTDATED_PEER.fix,
     );
+  if (otherProtocol !== undefined) {
+    const text = `${withUrl(name, url)} speaks protocol ${otherProtocol} and this node protocol ${status.protocol}, so they do not sync`;
+    const fix = protocolFix(status.protocol, otherProtocol);
+    const problem: Problem = { code: 'node-unreachable', subject: node, text, fix };
+    return { text: `protocol ${otherProtocol}`, tone: 'bad', problem };
+  }
   if (reachable !== true && !blocked) {
     const text = reachable === null ? 'no contact since start' : 'unreachable';
     return { text, tone: 'bad', problem: outage(status, member) };
