@@ -65,7 +65,6 @@ function cborHead(major: number, value: number): Buffer {
 
 /** A fast request and its response. */
 export function fastCall(
-  version: number,
   sessionKey: Data,
   header: Header,
   request: Data,
@@ -73,13 +72,12 @@ export function fastCall(
 ): readonly Buffer[] {
   const { from, boot, to, toBoot, number, issueMs } = header;
   const derive = (label: string) =>
-    hkdf(sessionKey, `akamu fast ${label} v${version} ${from} ${boot} ${to} ${toBoot}`);
+    hkdf(sessionKey, `akamu fast ${label} v2 ${from} ${boot} ${to} ${toBoot}`);
   const protect = (direction: string, aad: Data, content: Data) => {
-    if (version === 1) return gcm(derive(direction), uint(96, number), aad, content);
     const nonce = hmac(derive(`${direction} nonce`), aad, content).subarray(0, 12);
     return cat(nonce, gcm(derive(direction), nonce, aad, content));
   };
-  const prefix = cat(uint(8, version), derive('id').subarray(0, 4), unb64(boot), unb64(toBoot));
+  const prefix = cat(uint(8, 2), derive('id').subarray(0, 4), unb64(boot), unb64(toBoot));
   const head = cat(prefix, uint(64, number), uint(64, issueMs));
   const body = cat(head, protect('request', head, request));
   return [body, protect('answer', body.subarray(-16), response)];

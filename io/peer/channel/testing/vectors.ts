@@ -24,7 +24,6 @@ interface LongVectors {
   readonly handshake: Record<'request' | 'answer', Record<'body' | 'presence', string>>;
   readonly sealed: KemVector;
   readonly share: KemVector;
-  readonly fastV1UnderMarkedKey: Record<'request' | 'response', string>;
 }
 
 export const LONG: LongVectors = JSON.parse(read('io/peer/channel/testdata/vectors.json'));
@@ -54,7 +53,7 @@ export const HEADER: SealedHeader = {
   number: Number(vector('number')),
   issueMs: Number(vector('issueMs')),
   inAnswerTo: '',
-  fastKey: Buffer.from(vector('test session key v2')).toString('base64url'),
+  fastKey: Buffer.from(vector('test session key')).toString('base64url'),
 };
 
 export function testKeysOf({ testSigningKey, testKemSeed, descriptor }: TestNode): NodeKeys {
