@@ -232,12 +232,8 @@ export class Faults {
     }
   }
 
-  #crash(
-    { node, boundary, unsynced = false, downUs, rollback = false }: CrashDecision,
-    cause?: string,
-  ): void {
+  #crash({ node, boundary, unsynced = false, downUs }: CrashDecision, cause?: string): void {
     const machine = this.#world.nodes[node]!;
-    machine.isRolledBack = rollback;
     if (!machine.isUp) return;
     const { boot } = machine;
     machine.armCrash({ boundary, unsynced, downUs, cause });

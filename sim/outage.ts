@@ -17,7 +17,6 @@ import { durabilityOf } from './world/build.ts';
 import { hasAheadKey } from './world/disk.ts';
 import type { Observation } from './world/observation.ts';
 import { mayCall } from './world/peer-urls.ts';
-import { hasFeature } from './world/release.ts';
 import type { Actor, NodeView, Visit, World } from './world/world.ts';
 
 const OUTAGE = stream('fault.permanent');
@@ -101,7 +100,7 @@ export class Outage {
         yield { who: 'nodes', node: node.index, reason: `n${node.index} is not ready` };
         continue;
       }
-      const isStrict = durabilityOf(node, world.options) === 'strict';
+      const isStrict = durabilityOf(world.options) === 'strict';
       if (world.excused('no-second-disk', isStrict && peers.length === 0)) continue;
       const reason = `${wait.reason}, although n${node.index} is ready`;
       yield { ...wait, who: 'clients', node: node.index, reason };
@@ -151,11 +150,7 @@ export class Outage {
     const isKnown =
       mayCall(caller.index, blocked.index, this.#world.options) ||
       caller.disk.get('node', blocked.id) !== undefined;
-    return (
-      isKnown &&
-      fault.firewall !== 'none' &&
-      [a, b].every((node) => hasFeature(node, 'reverse-syncs'))
-    );
+    return isKnown && fault.firewall !== 'none';
   }
 }
 

@@ -24,7 +24,6 @@ import { type Build, Machine } from './world/machine.ts';
 import type { Content, Message } from './world/message.ts';
 import { Network } from './world/network.ts';
 import type { Observation, Phase, Reply } from './world/observation.ts';
-import { upgradeUs } from './world/release.ts';
 import { Triggers } from './world/triggers.ts';
 import type { Command, Cryptography, Input } from './world/types.ts';
 import type { Actor, OpenRequest, World } from './world/world.ts';
@@ -139,11 +138,6 @@ export class Simulation implements World, Environment {
     for (const machine of this.nodes) {
       machine.mayRun = !isJoiner(machine.index, this.options);
       if (machine.mayRun) machine.start();
-      const atUs = upgradeUs(machine.index, this.options);
-      if (atUs === Infinity) continue;
-      this.schedule(atUs, () =>
-        machine.upgrade(this.application.policyOf(machine.index, this.options)),
-      );
     }
   }
 

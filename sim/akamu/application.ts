@@ -31,27 +31,21 @@ import { oldExpiries, retentionOf } from '../features/retention/plan.ts';
 import { crlPort } from '../features/revocation/build-crl.ts';
 import { FEATURE_LIMITS } from '../options/limits.ts';
 import { CA_WINDOWS } from '../races/windows.ts';
-import { registryOf } from '../release/modules.ts';
-import { supportedPolicy } from '../release/policy.ts';
-import { RELEASES } from '../release/releases.ts';
 import { BOOT, runtimeOptions } from '../world/build.ts';
 import type { Environment, SimNode } from '../world/environment.ts';
 import type { Application, Machine } from '../world/machine.ts';
-import { hasFeature } from '../world/release.ts';
 
 const NONCE_KEY = new Uint8Array(32).fill(7);
 
 export const APPLICATION: Application = {
   schema: SCHEMA,
   limits: FEATURE_LIMITS,
-  releases: RELEASES,
   pollLies: LOG_LIES,
   windows: CA_WINDOWS,
   crypto: cheapCrypto,
   build: { createNode },
   services: (running, machine, env) => {
-    if (env.options.secretsPerHour > 0 && hasFeature(machine, 'cluster-rekey'))
-      followSecret(running, machine, env);
+    if (env.options.secretsPerHour > 0) followSecret(running, machine, env);
     if (hasCaChanges(env.options)) watchCa(running, machine);
     settleHeld(running, machine, env);
     noteLoss(running, machine, env);
@@ -63,7 +57,7 @@ export const APPLICATION: Application = {
         audited: () => {},
       }),
       isInternal: (effect) => isInternal(effect, running),
-      lacksSigner: () => isTokenDown(env, machine),
+      lacksSigner: () => isTokenDown(env, machine.index),
       rotation: new Rotation(rotationPorts(running, machine, env)),
     };
   },
@@ -74,14 +68,13 @@ export const APPLICATION: Application = {
   },
   rehearse,
   policyOf: (index, options) => ({ ...policyOf(index, options), tokens: TOKEN_RULES }),
-  // Standings are derived, so those of an earlier release must not survive an upgrade.
+  // Standings and held entries are derived, so they are computed again.
   inEffect: ({ issuers: _, held: __, ...policy }, machine, options) => {
     const current = hasCaChanges(options) ? withCaKeys(policy, machine) : policy;
     const label = { name: `n${machine.index}`, version: 'simulated' };
-    // A node gets the retention as soon as its release has that setting.
     const complete = withFingerprints({ ...retentionOf(options), ...current });
     const held = heldPolicy(machine.journal?.held.flatMap(({ entries }) => entries) ?? []);
-    return supportedPolicy({ ...complete, ...held, label }, machine.release);
+    return { ...complete, ...held, label };
   },
   withSidecar: withVoteFile,
   reloaded: ({ policy, index }, { keepsLog, restriction, site = 0, ...changes }, options) => {
@@ -111,5 +104,5 @@ function createNode(machine: Machine, env: Environment): SimNode {
     primitives: env.crypto.primitives,
     limits: { ...common.limits, nonceWindow: env.options.nonceWindow },
   };
-  return new Node(options, registryOf(machine.release));
+  return new Node(options);
 }

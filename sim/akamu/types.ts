@@ -2,13 +2,11 @@
 
 import type { Akamu, Command as AkamuCommand } from '../../core/modules.ts';
 import type { SimCrypto } from '../features/acme/crypto.ts';
-import type { AkamuRelease } from '../release/description.ts';
 
 declare module '../world/types.ts' {
   interface Declared {
     readonly app: Akamu;
     readonly command: AkamuCommand;
     readonly crypto: SimCrypto;
-    readonly release: AkamuRelease;
   }
 }

@@ -37,10 +37,7 @@ export class DamageWindow {
 }
 
 /** Whether a node may still hold a message from the time of the damage, or a wrong digest. */
-function lags(
-  { isPaused, isStalled, isUp, node, release }: NodeView,
-  wasDamaged: boolean,
-): boolean {
+function lags({ isPaused, isStalled, isUp, node }: NodeView, wasDamaged: boolean): boolean {
   if (isPaused || isStalled) return true;
-  return wasDamaged && (!isUp || release !== undefined || Boolean(node?.context.replica.scrub));
+  return wasDamaged && (!isUp || Boolean(node?.context.replica.scrub));
 }

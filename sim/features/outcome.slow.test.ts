@@ -5,7 +5,6 @@ import * as assert from 'uvu/assert';
 import type { Checker } from '../check/checker.ts';
 import { AKAMU } from '../features.ts';
 import { quiet } from '../options/table.ts';
-import type { Options } from '../plan/options.ts';
 import { run } from '../run.ts';
 import { defaultPlan } from '../workloads.ts';
 import type { Effect } from '../world/types.ts';
@@ -13,13 +12,7 @@ import type { Effect } from '../world/types.ts';
 const OPTIONS = quiet({ nodes: 1, clients: 2, safetySecs: 30, flowsPerHour: 720, followUps: 1 });
 
 /** The first finding of a checker that sees `to` in place of `from` in the effects of one kind. */
-function findingOf(
-  name: string,
-  kind: Effect['kind'],
-  from: string,
-  to: string,
-  options: Partial<Options> = {},
-): string {
+function findingOf(name: string, kind: Effect['kind'], from: string, to: string): string {
   const altered = (effect: Effect): Effect => {
     if (effect.kind !== kind) return effect;
     const text = JSON.stringify(effect);
@@ -31,7 +24,7 @@ function findingOf(
       seen.kind === 'step' ? { ...seen, effects: seen.effects.map(altered) } : seen,
       world,
     );
-  const plan = defaultPlan(1, { ...OPTIONS, operatorsPerHour: 720, ...options }, 'acme');
+  const plan = defaultPlan(1, { ...OPTIONS, operatorsPerHour: 720 }, 'acme');
   const { violations } = run(plan, { ...AKAMU, checkers: [() => ({ ...checker, observe })] });
   return violations[0]?.explanation.at(-1) ?? '';
 }
@@ -50,29 +43,6 @@ const ALTERATIONS = [
 for (const [name, kind, from, to, expected] of ALTERATIONS) {
   test(`${name} reports an altered ${kind} effect: ${expected}`, () => {
     assert.match(findingOf(name, kind, from, to), expected);
-  });
-}
-
-const FIRST_RELEASE = { older: 1, olderRelease: 1 };
-
-test('a node of an earlier release is judged too', () => {
-  const found = (name: string, kind: Effect['kind'], from: string, to: string) =>
-    findingOf(name, kind, from, to, FIRST_RELEASE);
-  assert.match(found('transactions', 'respond', 'rel=\\"up', 'rel=\\"down'), 'headers.Link is');
-  assert.match(found('transactions', 'validate', '"ca.sim"', '"x.sim"'), 'caaIdentities.0 is');
-  assert.match(found('results', 'respond', 'unknown_route', 'conflict'), 'code is "conflict"');
-  const second = { older: 1, olderRelease: 2 };
-  const line = findingOf('audit-lines', 'log', '"local operator"', '"nobody"', second);
-  assert.match(line, 'stores no line for');
-});
-
-for (const name of ['transactions', 'results', 'answers']) {
-  test(`${name} counts what it excuses in an earlier release`, () => {
-    const checkers = AKAMU.checkers.filter((create) => create().name === name);
-    const plan = defaultPlan(1, { ...OPTIONS, ...FIRST_RELEASE, edgeCases: 15 }, 'acme');
-    const { violations, excused } = run(plan, { ...AKAMU, checkers });
-    assert.equal(violations, []);
-    assert.ok(excused['earlier-release']! > 0);
   });
 }
 

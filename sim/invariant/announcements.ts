@@ -1,12 +1,12 @@
 // Checks that once faults have stopped, every node's record says which protocol version it speaks
-// and which shared settings and name it has. Gates and the settings check rely on nothing else.
-// Detects: an announcement that an upgrade, a reload, a restore or a copied disk has left stale.
+// and which shared settings and name it has. The settings check relies on nothing else.
+// Detects: an announcement that a reload, a restore or a copied disk has left stale.
 // Misses: a stale announcement while faults last.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { readAnnouncement } from '../../core/gossip/versions/announcements.ts';
+import { PROTOCOL } from '../../core/gossip/versions/protocol.ts';
 import { type Checker, on } from '../check/checker.ts';
-import { hasFeature, protocolOf } from '../world/release.ts';
 import type { NodeView } from '../world/world.ts';
 
 export function announcements(): Checker {
@@ -16,8 +16,7 @@ export function announcements(): Checker {
     ...on({}),
     unsettled: (world) => {
       const { cluster, options } = world;
-      if (options.nodes === 1 || !cluster.some((node) => hasFeature(node, 'announcements')))
-        return undefined;
+      if (options.nodes === 1) return undefined;
       world.judged();
       for (const node of cluster) {
         const misled = cluster.find((other) => !isKnownTo(other, node));
@@ -32,10 +31,10 @@ export function announcements(): Checker {
   };
 }
 
-function isKnownTo({ disk }: NodeView, { id, release, policy }: NodeView): boolean {
+function isKnownTo({ disk }: NodeView, { id, policy }: NodeView): boolean {
   const { protocol, settings, label } = readAnnouncement(
     disk.get('node', id)?.fields['announcement'],
   );
   if (policy.label && label?.name !== policy.label.name) return false;
-  return protocol === protocolOf({ release }) && sameJson(settings, policy.fingerprints ?? {});
+  return protocol === PROTOCOL && sameJson(settings, policy.fingerprints ?? {});
 }

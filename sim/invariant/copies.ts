@@ -1,12 +1,11 @@
 // Checks two processes that run under one node ID: they do not both keep serving while they sync
 // with the same peer, the one that the peers were calling stays, and one that has yielded serves
 // again once it is alone.
-// Misses: which copy stays if a peer has restarted, has failed to call it, or runs an earlier release.
+// Misses: which copy stays if a peer has restarted, or has failed to call it.
 
 import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
 import { nodeFinding } from '../check/explanation.ts';
 import { MS, SECOND } from '../lib/clock.ts';
-import { hasBehaviour } from '../world/release.ts';
 import type { WorldView } from '../world/world.ts';
 
 const ONE_STOPS = 'exactly one of two copies of a node stops';
@@ -87,8 +86,7 @@ function judgeYield(
   const at = processes[node]!;
   at.hasYielded = true;
   const isCalled = at.callers?.every((peer) => processes.includes(peer) && peer.callees.has(at));
-  const hasOlder = world.nodes.some((each) => !hasBehaviour(each, 'presence'));
-  if (!isCalled || world.excused('earlier-release', hasOlder)) return undefined;
+  if (!isCalled) return undefined;
   return nodeFinding(world, STAYS, node, 'has yielded, although all its peers were calling it');
 }
 

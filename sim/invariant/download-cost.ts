@@ -9,7 +9,6 @@ import { recordsIn } from '../check/deltas.ts';
 import { nodeFinding } from '../check/explanation.ts';
 import { ESTABLISHED, hasAheadKey } from '../world/disk.ts';
 import type { Volume } from '../world/ledger-view.ts';
-import { hasFeature } from '../world/release.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 import { isDisplaced } from './history.ts';
 
@@ -36,7 +35,6 @@ export function downloadCost(): Checker {
   const transfersOf = perDisk(() => new Map<string, Transfer>());
   /** By node: when it last started, got another disk, or changed its records beyond its vector. */
   const unsteadyUs: number[] = [];
-  const withoutCheckpoints = new Set<number>();
 
   /** Whether the peer can have put a checkpoint into any delta since then. */
   const isSteady = ({ index, disk }: NodeView, sinceUs: number): boolean => {
@@ -63,9 +61,7 @@ export function downloadCost(): Checker {
     if (since === null) {
       transfersOf(node, world).delete(peer.id);
       if (!mustResume) return undefined;
-      const isOlder = withoutCheckpoints.has(node) || withoutCheckpoints.has(peer.index);
-      if (world.excused('earlier-release', isOlder) || isDisplaced(peer.id, world))
-        return undefined;
+      if (isDisplaced(peer.id, world)) return undefined;
       if (world.excused('lost-disk', transfer.resumable!.volume.isReplaced)) return undefined;
       const action = `downloads the data of n${peer.index} from the beginning again`;
       return nodeFinding(world, INVARIANT, node, action);
@@ -79,7 +75,6 @@ export function downloadCost(): Checker {
   const hooks = on({
     start: ({ node, atUs }, world) => {
       unsteadyUs[node] = atUs;
-      if (!hasFeature(world.nodes[node]!, 'checkpoints')) withoutCheckpoints.add(node);
       for (const transfer of transfersOf(node, world).values()) transfer.pending = undefined;
     },
     // A delta that is still in flight came from the old disk.

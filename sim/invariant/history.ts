@@ -15,7 +15,6 @@ import { type Syncs, syncsOf } from '../check/syncs.ts';
 import { type Overlay, overlayOn } from '../check/writes.ts';
 import { endUs } from '../plan/plan.ts';
 import { durabilityOf } from '../world/build.ts';
-import { hasFeature } from '../world/release.ts';
 import type { Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -58,8 +57,6 @@ export interface Past {
   readonly acknowledged: Map<string, Map<StoredRecord, number>>;
   /** Until when a fault has lasted, a process was starting, or a link between nodes was unsteady. */
   disturbedUs: number;
-  /** When a release without replicated acknowledgements last ran. */
-  olderUs: number;
 }
 
 export type Acknowledges = (answer: Answer, world: WorldView) => readonly RecordKey[];
@@ -67,7 +64,7 @@ export type Rule = (answer: Answer, world: WorldView, past: Past) => Finding | u
 
 export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checker {
   const processes: Process[] = [];
-  const past: Past = { acknowledged: new Map(), disturbedUs: 0, olderUs: -Infinity };
+  const past: Past = { acknowledged: new Map(), disturbedUs: 0 };
   const disturb = (untilUs: number): void => {
     past.disturbedUs = Math.max(past.disturbedUs, untilUs);
   };
@@ -94,8 +91,6 @@ export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checke
         const isSteady =
           seen.kind === 'step' ? syncs.wasSteady : syncs.links.every((link) => link.isSteady);
         if (!isSteady) disturb(seen.atUs);
-        if (!hasFeature(world.nodes[seen.node]!, 'replicated-acknowledgements'))
-          past.olderUs = seen.atUs;
         return seen.kind === 'step'
           ? follow(server, seen, world, answered)
           : send(server, seen, world, past);
@@ -178,7 +173,7 @@ function send(
   // In strict mode, a 503 can take the place of a held answer.
   if (!answer || effect.response.status === 503) return undefined;
   if (nodes.length < 2) return undefined;
-  const durability = durabilityOf(nodes[node]!, options);
+  const durability = durabilityOf(options);
   for (const record of answer.records) {
     const versions = acknowledged.get(keyText(record)) ?? new Map<StoredRecord, number>();
     if (!versions.has(record)) acknowledged.set(keyText(record), versions.set(record, atUs));

@@ -8,29 +8,21 @@ import type { JsonObject } from '../../core/lib/json.ts';
 import { type Checker, on } from '../check/checker.ts';
 import { nodeFinding } from '../check/explanation.ts';
 import { ESTABLISHED } from '../world/disk.ts';
-import { hasFeature } from '../world/release.ts';
 
 const INVARIANT = 'a repair fetches only the records that differ';
 
 export function repairCost(): Checker {
-  /** The IDs that have run a release without sketches. Peers may not know of an upgrade yet. */
-  const withoutSketches = new Set<string>();
   const hooks = on({
-    start: ({ node, id }, { nodes }) => {
-      if (!hasFeature(nodes[node]!, 'repair-sketches')) withoutSketches.add(id);
-    },
     visible: ({ node, effect }, world) => {
       if (effect.kind !== 'send-sync') return;
       const request = effect.ask as JsonObject;
       if (request['repair'] !== undefined) world.judged();
-      const { id, disk } = world.nodes[node]!;
+      const { disk } = world.nodes[node]!;
       if (!startsFullSync(request) || !disk.metadata.has(ESTABLISHED)) return;
       const { peer } = effect;
       // A sketch decodes about twice its width, and each side contributes its own versions.
       if (world.nodes.some((each) => 2 * each.disk.size > world.options.sketchWidth)) return;
       world.judged();
-      const isOlder = withoutSketches.has(id) || withoutSketches.has(peer);
-      if (world.excused('earlier-release', isOlder)) return;
       const { damagedKeys } = world.ledger;
       const isDamaged = damagedKeys.has(keyText({ kind: 'node', id: peer }));
       if (world.excused('disk-repair', isDamaged || [...damagedKeys].some(hasInvalidId))) return;

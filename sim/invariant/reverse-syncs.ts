@@ -7,7 +7,6 @@ import { isJsonObject } from '../../core/lib/json.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import { type Checker, on } from '../check/checker.ts';
 import { nodeFinding } from '../check/explanation.ts';
-import { hasFeature } from '../world/release.ts';
 
 const INVARIANT = 'a node that cannot call a peer invites reverse syncs';
 const NEEDLESS = 'a node that can call a peer invites no reverse syncs';
@@ -58,10 +57,9 @@ export function reverseSyncs(): Checker {
     sent: ({ message }, world) => {
       const { from, to } = message;
       const content = message.original ?? message.content;
-      // Only a sync response names a protocol, and only if both nodes have one.
+      // Only a sync response names a protocol.
       if (content.kind !== 'page' || !isJsonObject(content.page) || !content.page['protocol'])
         return;
-      if (!hasFeature(world.nodes[from]!, 'reverse-syncs')) return;
       const caller = world.nodes[to]!;
       if (!caller.isUp || caller.boot !== content.boot) return;
       const { failures, isOpen, isUnanswered, pending, sentMonoMs } = link(from, caller.id);

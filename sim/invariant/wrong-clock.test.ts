@@ -17,7 +17,6 @@ const OPTIONS = quiet({
   clockToleranceSecs: 30,
   gossipIntervalMs: 1000,
   safetySecs: 40,
-  older: 1,
 });
 const AT = { atUs: 5 * SECOND, node: 1 };
 const STEP = { wallByUs: 300 * SECOND, monoByUs: 0, wallPpm: 0, monoPpm: 0 };
@@ -33,33 +32,23 @@ const ORDERS = [0, 1].map((client): Decision => {
     with: { identifiers },
   };
 });
-/** Release 0.3 is the first that tells a peer of its jump. */
-const WITHOUT_REPORTS = 2;
-const WITH_REPORTS = 3;
 
-/** Runs n0 with an earlier release, and n1 with the current one and these faults. */
-function runWith(olderRelease: number, faults: readonly Decision[]) {
-  const plan = {
-    ...defaultPlan(1, { ...OPTIONS, olderRelease }),
-    decisions: [...faults, ...ORDERS],
-  };
-  return run(plan, { ...workloadOf(plan), checkers: [wrongClock] });
+/** The invariants that a run with these faults of n1 violates. */
+function violatedWith(faults: readonly Decision[]): readonly string[] {
+  const plan = { ...defaultPlan(1, OPTIONS), decisions: [...faults, ...ORDERS] };
+  const { violations } = run(plan, { ...workloadOf(plan), checkers: [wrongClock] });
+  return violations.map(({ invariant }) => invariant);
 }
 
-test('a node that missed its jump is excused if its peer cannot report it', () => {
-  const { violations, excused } = runWith(WITHOUT_REPORTS, [JUMP, RESTART]);
-  assert.equal(violations, []);
-  assert.ok(excused['earlier-release']! > 0);
-});
-
 test('a node that saw its jump, or whose peer reports it, must stop serving', () => {
-  const undo = patch(PeerHealth, 'checked', () => () => {})();
-  try {
-    const runs = [runWith(WITHOUT_REPORTS, [JUMP]), runWith(WITH_REPORTS, [JUMP, RESTART])];
-    for (const { violations } of runs)
-      assert.is(violations[0]?.invariant, 'a node isolated by its clock serves no clients');
-  } finally {
-    undo();
+  for (const faults of [[JUMP], [JUMP, RESTART]]) {
+    assert.equal(violatedWith(faults), []);
+    const undo = patch(PeerHealth, 'checked', () => () => {})();
+    try {
+      assert.is(violatedWith(faults)[0], 'a node isolated by its clock serves no clients');
+    } finally {
+      undo();
+    }
   }
 });
 

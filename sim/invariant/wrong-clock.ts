@@ -10,7 +10,6 @@ import type { Invariant } from '../check/invariants.ts';
 import { MS } from '../lib/clock.ts';
 import { CLIENTS, endUs } from '../plan/plan.ts';
 import type { Observation } from '../world/observation.ts';
-import { hasFeature } from '../world/release.ts';
 import { WRONG_CLOCK } from '../world/shell.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -34,8 +33,6 @@ class Past {
   /** The peers that each process has synced with. */
   readonly synced: Set<string>[] = [];
   readonly jumped = new Set<number>();
-  /** The nodes whose clock jumped before their current process had synced with a peer. */
-  readonly missedJump = new Set<number>();
   /** Each machine's clocks when the run began. */
   first: readonly Now[] | undefined;
   steadyFromUs = 0;
@@ -66,14 +63,12 @@ function follow(past: Past, seen: Observation, { nodes }: WorldView): void {
   if (seen.kind === 'start') {
     past.first ??= nodes.map((node) => node.now());
     past.synced[seen.node] = new Set();
-    if (past.jumped.has(seen.node)) past.missedJump.add(seen.node);
   } else if (seen.kind === 'dropped') {
     if (seen.message.from < CLIENTS && seen.message.to < CLIENTS) past.lostUs = seen.atUs;
   } else if (seen.kind === 'fault') {
     const { decision } = seen;
     const isJump = decision.kind === 'clock' && decision.monoByUs === 0 && !decision.wallPpm;
     const untilUs = TRANSIENT.has(decision.kind) ? Math.max(seen.atUs, endUs(decision)) : Infinity;
-    if (isJump && !past.synced[decision.node]?.size) past.missedJump.add(decision.node);
     if (isJump) past.jumped.add(decision.node);
     else if (decision.kind !== 'crash') past.hiddenUntilUs = Math.max(past.hiddenUntilUs, untilUs);
   } else if (seen.kind === 'step') {
@@ -99,8 +94,6 @@ function judge(past: Past, node: number, isServed: boolean, world: WorldView): F
   if (gaps.length > 0 && (outvoted ?? cutOff) !== undefined) world.judged();
   if (outvoted !== isServed && cutOff !== isServed) return undefined;
   if (world.excused('clock-doubt', mayBeMisled(past, isServed, world))) return undefined;
-  if (world.excused('earlier-release', isServed && cannotLearnOfJump(node, past, world)))
-    return undefined;
   const [ifServed, ifRejected]: [Invariant, Invariant] =
     outvoted === isServed
       ? [
@@ -130,12 +123,6 @@ function mayBeMisled(past: Past, isServed: boolean, world: WorldView): boolean {
   const intervals = 1 + 2 * nodes.length;
   const resyncMs = intervals * options.gossipIntervalMs + options.exchangeTimeoutMs;
   return hasDrifted || nowUs < untilUs + resyncMs * MS + steadyUs(world);
-}
-
-/** Of two nodes, one that has missed its own jump depends on its peer to report it. */
-function cannotLearnOfJump(node: number, { missedJump }: Past, { nodes }: WorldView): boolean {
-  if (nodes.length !== 2 || !missedJump.has(node)) return false;
-  return !hasFeature(nodes[1 - node]!, 'clock-reports');
 }
 
 /** False unless two peers are far off in one direction. True if all agree, and two have synced. */

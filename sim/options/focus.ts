@@ -95,7 +95,6 @@ const SINGLE_NODE: Focus = {
   swarm: {
     ...DAYS.swarm,
     nodes: [1],
-    older: [0],
     clients: [3],
     edgeCases: [56],
     followUps: [1],
@@ -187,7 +186,6 @@ const CLONES: Focus = {
     removals: [0],
     destroy: [0],
     secretsPerHour: [0],
-    older: RARELY,
     rebuilds: RARELY,
     permanentFault: RARELY,
   },
@@ -222,33 +220,12 @@ const POLICY_CHANGES: Focus = {
     clients: [4],
     flowsPerHour: [720],
     edgeCases: [6],
-    older: [0],
     rules: [1],
     grants: [1],
     manualPerHour: [900],
     reloadsPerHour: [360],
     racesPerHour: [360],
     caaLookupMs: [500],
-  },
-};
-
-/** Operators try to use a gated feature before, during and after the upgrade. */
-const UPGRADES: Focus = {
-  name: 'rolling upgrade',
-  swarm: {
-    ...PRUNING,
-    ...CLUSTER,
-    ...LIGHT,
-    older: [1, 2, 2, 2],
-    removals: [0, 0, 0, 1],
-    comebacks: [1],
-    crashesPerHour: [1, 40, 90],
-    upgradeSecs: [15],
-    dnsTtlSecs: [0, 80],
-    ssoPerHour: [720],
-    importsPerHour: [0, 720],
-    manualPerHour: [900],
-    grants: [1],
   },
 };
 
@@ -479,7 +456,6 @@ const LOG_WRITERS: Focus = {
     buggifyPpm: [0],
     pageRecords: [1000, 50],
     logSecs: [1],
-    older: [0],
     gossipIntervalMs: [1000],
     ownershipTtlSecs: [2],
     delayUs: [300_000],
@@ -525,7 +501,7 @@ const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
   [TAKEOVERS, 'acme'],
   [AIMED, 'acme'],
   [EMPTY_DISKS, 'acme'],
-  [UPGRADES, 'acme'],
+  [MIXED, 'acme'],
   [NO_FAULTS, 'acme'],
   [SINGLE_NODE, 'acme'],
   [FUZZING, 'acme'],

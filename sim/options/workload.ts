@@ -19,7 +19,6 @@ const UNSUPPORTED = {
     'hostChanges',
     'rotationsPerHour',
     'secretsPerHour',
-    'older',
     'liars',
     'logSecs',
     'archive',

@@ -43,7 +43,7 @@ const KINDS: readonly Kind[] = [
       const boundary = draw.below(BOUNDARIES);
       const unsynced = draw.chance(600_000);
       const downUs = lengthUs(draw, options);
-      return { kind: 'crash', atUs, node, boundary, unsynced, downUs, rollback: false };
+      return { kind: 'crash', atUs, node, boundary, unsynced, downUs };
     },
   },
   {
@@ -189,7 +189,6 @@ function withHostChange(fault: Fault, draws: Draws): readonly Fault[] {
     boundary,
     unsynced: false,
     downUs: SECOND,
-    rollback: false,
   } as const;
   const crashes = [
     { ...crash, atUs: atUs + downUs, when: 'merging' },

@@ -61,7 +61,6 @@ export const planAbsences: Planner = (draws, options) => {
         boundary: 0,
         unsynced: false,
         downUs: forUs,
-        rollback: false,
       };
     const others = Array.from({ length: nodes }, (_, index) => index).filter((n) => n !== node);
     return {

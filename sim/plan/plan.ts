@@ -64,8 +64,6 @@ export interface CrashDecision extends Restart {
   readonly unsynced?: boolean;
   /** Time until the restart. */
   readonly downUs: number;
-  /** Until its next crash, the node then runs `olderRelease`. */
-  readonly rollback?: boolean;
 }
 
 /** The same, but the machine and its disk are lost permanently. */

@@ -146,10 +146,8 @@ function clusterOf({ options, workload }: Plan, skewMs: number): readonly string
   const { nodes, clients } = options;
   const indexes = Array.from({ length: nodes }, (_, index) => index);
   const byzantine = indexes.filter((index) => isByzantine(index, options)).length;
-  const older = Math.min(options.older, nodes);
   return [
     countText(nodes, workload === 'kv' ? 'key-value node' : 'CA node'),
-    ...(older > 0 ? [`${older} on an older version`] : []),
     ...(byzantine > 0 ? [`${byzantine} Byzantine`] : []),
     countText(clients, workload === 'kv' ? 'client' : 'ACME client'),
     ...(skewMs > 0 ? [`${roughDuration(skewMs * MS)} clock skew`] : []),

@@ -78,17 +78,6 @@ test('a node that has not joined yet is not drawn as down', () => {
   assert.equal(lines.slice(-2), ['Legend    J 1 join', '          - not joined']);
 });
 
-test('an upgrade explains the downtime of its restart', () => {
-  const timeline = started(1);
-  const at = { atUs: 10 * SECOND, node: 0 };
-  timeline.observe({ kind: 'crash', ...at, point: { at: 'idle' }, lost: [] });
-  timeline.observe({ kind: 'mark', ...at, name: 'a node was upgraded' });
-  start(timeline, 0, 13 * SECOND);
-  const lines = timeline.lines(68 * SECOND, IN_SYNC);
-  assert.match(lines[1]!, /^ {2}n0 +\.{10}U__\.+\|$/);
-  assert.equal(lines.slice(-2), ['Legend    U 1 upgrade', '          _ down']);
-});
-
 test('the legend has only the symbols that are drawn', () => {
   assert.not.match(started(1).lines(SECOND, IN_SYNC).join('\n'), 'Legend');
   const failure = { nodes: [0], atUs: 0 };

@@ -10,7 +10,7 @@ import type { Observation } from '../world/observation.ts';
 import { countText, LABEL_WIDTH, listRow, numberText, row, TEXT_WIDTH } from './layout.ts';
 import { type LaterPhase, TimeAxis } from './time-axis.ts';
 
-type Kind = Fault['kind'] | 'stop' | 'remove' | 'upgrade';
+type Kind = Fault['kind'] | 'stop' | 'remove';
 
 const SYMBOLS: { readonly [K in Kind]: string } = {
   crash: 'X',
@@ -24,7 +24,6 @@ const SYMBOLS: { readonly [K in Kind]: string } = {
   damage: 'd',
   clone: 'K',
   reload: 'c',
-  upgrade: 'U',
   join: 'J',
   remove: 'Q',
   return: 'B',
@@ -90,7 +89,6 @@ export class Timeline {
     if (seen.kind === 'stop') this.#add('stop', seen.node, atUs);
     if (seen.kind !== 'mark') return;
     if (seen.name.startsWith('a node was removed')) this.#add('remove', seen.node, atUs);
-    if (seen.name === 'a node was upgraded') this.#add('upgrade', seen.node, atUs);
   }
 
   /** The row of `divergence` ends with its last count. */

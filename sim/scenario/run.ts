@@ -6,7 +6,6 @@ import type { Result } from '../check/verdict.ts';
 import { TRACERS } from '../features.ts';
 import { run, type Setup } from '../run.ts';
 import { THROWS } from '../trace/failure.ts';
-import { formerTraceText, isNamed } from '../trace/former-names.ts';
 import { describe, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import type { Observation } from '../world/observation.ts';
@@ -30,7 +29,7 @@ export function violated({ failure, violations }: Result): readonly string[] {
 }
 
 export function hasViolated(result: Result, invariant: string): boolean {
-  return violated(result).some((name) => isNamed(name, invariant));
+  return violated(result).includes(invariant);
 }
 
 /** Summarizes a run for the shrinker. */
@@ -136,9 +135,7 @@ class TraceMatcher {
     const { shows } = this.#scenario;
     if (this.#shown >= shows.length) return;
     const text = eventText(seen);
-    const former = formerTraceText(text);
-    const isShown = (part: string): boolean => text.includes(part) || former.includes(part);
-    while (this.#shown < shows.length && isShown(shows[this.#shown]!)) this.#shown++;
+    while (this.#shown < shows.length && text.includes(shows[this.#shown]!)) this.#shown++;
   }
 }
 
@@ -175,7 +172,7 @@ function refuseGolden(expected: Golden | undefined, is: Golden | undefined): str
   }
   const was = expected?.lines?.text ?? '';
   const now = is?.lines?.text ?? '';
-  if (was === now || was === formerTraceText(now)) return undefined;
+  if (was === now) return undefined;
   const oldLines = was.split('\n');
   const newLines = now.split('\n');
   const at = newLines.findIndex((line, index) => line !== oldLines[index]);

@@ -99,7 +99,6 @@ export function decisions(nodes: number, clients: number): fc.Arbitrary<Decision
       ...base,
       boundary: fc.nat(),
       unsynced: fc.boolean(),
-      rollback: fc.constant(false),
       downUs: TIME,
     }),
     fc.record({ ...of('pause'), ...base, ...span, suspend: fc.boolean() }),

@@ -1,11 +1,9 @@
-// Plans the return of a node or a release after another has taken its place. Each takes several
+// Plans the return of a node after another has taken its place. Each takes several
 // faults in the right order, which random timing hardly ever produces.
 
 import { SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
-import { isJoiner } from '../plan/members.ts';
 import type { Decision, Planner } from '../plan/plan.ts';
-import { upgradeUs } from '../world/release.ts';
 import { type Cast, crash, drawCast, oldDiskReturns, scheduled } from './script.ts';
 
 const COMEBACK = stream('comeback');
@@ -14,7 +12,7 @@ const AWAY_SECS = 15;
 
 export const planComebacks: Planner = (draws, options) => {
   if (options.comebacks === 0 || options.nodes < 2) return [];
-  return [originalReturns, replacedNodeReturns, rollBack].flatMap((script, index) => {
+  return [originalReturns, replacedNodeReturns].flatMap((script, index) => {
     const cast = drawCast(draws.sequence(COMEBACK, index), options, 0);
     return scheduled(script(cast), cast) ?? [];
   });
@@ -32,12 +30,4 @@ function originalReturns({ draw, node, peer }: Cast): readonly Decision[] {
 function replacedNodeReturns({ draw, node, options }: Cast): readonly Decision[] {
   if (options.rebuilds === 0) return [];
   return oldDiskReturns(draw.between(5, 12), node, AWAY_SECS + draw.below(10));
-}
-
-/** Node 0 is upgraded again before node 1 is, so no feature gate opens during the rollback. */
-function rollBack({ options }: Cast): readonly Decision[] {
-  const secs = upgradeUs(0, options) / SECOND;
-  const holdsGates = options.older >= 2 && options.removals === 0 && !isJoiner(1, options);
-  if (!holdsGates || secs === Infinity) return [];
-  return [{ ...crash(secs + 3, 0), rollback: true }, crash(secs + 7, 0)];
 }

@@ -102,7 +102,7 @@ export function reload(secs: number, node: number, policy: JsonObject): ReloadDe
 
 export function crash(secs: number, node: number, downSecs = 1): CrashDecision {
   const times = { atUs: secs * SECOND, downUs: downSecs * SECOND };
-  return { kind: 'crash', ...times, node, boundary: 0, unsynced: false, rollback: false };
+  return { kind: 'crash', ...times, node, boundary: 0, unsynced: false };
 }
 
 export function pause(secs: number, node: number, forSecs: number): Decision {

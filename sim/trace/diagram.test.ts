@@ -82,12 +82,12 @@ test('only a planned crash is a crash, and faults have the names of the summary'
   const decision = { kind: 'empty', atUs: 3, node: 1, downUs: 5 } as const;
   const { events, kinds, texts, bands } = diagramOf([
     { ...idle, atUs: 1 },
-    { ...idle, atUs: 2, cause: 'upgrade' },
+    { ...idle, atUs: 2, cause: 'restart' },
     { kind: 'fault', atUs: 3, decision, isOver: false },
   ]);
   assert.equal(
     events.kind.map((kind, row) => `${kinds[kind]}: ${texts[events.what[row]!]}`),
-    ['crash: between events', 'down: upgrade', 'fault: disk wipe'],
+    ['crash: between events', 'down: restart', 'fault: disk wipe'],
   );
   assert.equal([bands[0]!.kind, bands[0]!.label], ['disk wipe', 'disk wipe down for 5us']);
 });

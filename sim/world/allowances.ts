@@ -10,7 +10,6 @@ export const ALLOWANCES = [
   'stale-after-fault',
   'unreachable-member',
   'duplicated-put',
-  'earlier-release',
   'foreign-nonce',
   'forged-data',
   'forwarding-lost',

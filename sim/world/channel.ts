@@ -14,12 +14,9 @@ import { type ClusterSecret, isEnforced } from './cluster-secret.ts';
 import type { Environment } from './environment.ts';
 import type { Envelope } from './message.ts';
 import { type NodeKeys, opens } from './node-keys.ts';
-import { hasFeature } from './release.ts';
-import type { Release } from './types.ts';
 
 export interface ChannelOwner extends Omit<LocalNode, 'secrets'> {
   readonly index: number;
-  readonly release: Release | undefined;
   readonly secret: ClusterSecret;
   keys(): NodeKeys;
 }
@@ -32,7 +29,6 @@ const MARKS: { readonly [name in RefusalName]?: string } = {
   secret: 'a message was refused: outdated cluster secret',
   replay: 'a message was refused: replayed',
   freshness: 'a message was refused: clocks differ',
-  decoding: 'a message was refused: unknown members',
   'no-fast-key': 'a message was refused: no session key',
 };
 
@@ -48,7 +44,7 @@ export class Channel {
     const secrets = (): readonly Secret[] =>
       owner.secret.inUse.map((fingerprint) => ({
         fingerprint,
-        isEnforced: this.#enforces(fingerprint),
+        isEnforced: isEnforced(fingerprint),
       }));
     const skewToleranceMs = env.options.clockToleranceSecs * 1000;
     this.sessions = new Sessions({ ...owner, newKey, secrets }, { skewToleranceMs });
@@ -69,7 +65,7 @@ export class Channel {
   }
 
   seal(header: SealedHeader): Envelope {
-    const proofs = this.#owner.secret.inUse.filter((each) => this.#enforces(each));
+    const proofs = this.#owner.secret.inUse.filter(isEnforced);
     return { header, proofs, sealedTo: this.sessions.admission.members.get(header.to)!.kem };
   }
 
@@ -90,10 +86,6 @@ export class Channel {
   answerHandshake(theirs: Hello, secret: string): Hello {
     if (!this.#owner.secret.inUse.includes(secret)) refuse('identity');
     return this.sessions.admission.answer(theirs, secret);
-  }
-
-  #enforces(fingerprint: string): boolean {
-    return isEnforced(fingerprint) && hasFeature(this.#owner, 'secret-proofs');
   }
 }
 

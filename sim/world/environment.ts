@@ -9,7 +9,7 @@ import type { Queue } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { Network } from './network.ts';
 import type { Observation, Phase } from './observation.ts';
-import type { Command, Cryptography, Input, Release, SimApp } from './types.ts';
+import type { Command, Cryptography, Input, SimApp } from './types.ts';
 import type { Actor } from './world.ts';
 
 export type SimNode = Runtime<SimApp, Command>;
@@ -21,7 +21,6 @@ export interface Environment {
   readonly network: Network;
   readonly actors: readonly Actor[];
   readonly phase: Phase;
-  readonly application: { readonly releases?: readonly Release[] };
   readonly crypto: Cryptography;
   readonly hash: KeyedHash;
   readonly schema: Schema;

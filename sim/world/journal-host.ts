@@ -3,7 +3,7 @@
 
 import type { Draft } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
-import { chooseJournals, type Owner } from '../../core/runtime/journal-ancestry.ts';
+import type { Owner } from '../../core/runtime/journal-ancestry.ts';
 import type { HostChange } from '../plan/plan.ts';
 import type { Disk } from './disk.ts';
 import { type Directory, Journal, type JournalFile, lineageOf, type Start } from './journal.ts';
@@ -46,7 +46,6 @@ export class JournalHost {
       ...(change === 'shared' && { role: 'single' }),
       owner: { ...this.#owner, ...(change === 'shared' && TEST) },
       boot: `${REHEARSAL}${start.boot}`,
-      choose: chooseJournals,
     });
     rehearsal.catchUp(0);
     const records = withdrawn.map((record) => ({ ...record, dot: { origin: REHEARSAL, seq: 1 } }));

@@ -26,11 +26,9 @@ import {
 import {
   afterRelease,
   type Candidate,
-  type Choice,
-  type chooseJournals,
+  chooseJournals,
   isPredecessor,
   type Lineage,
-  NO_ANCESTRY,
   type Owner,
   type StartingNode,
 } from '../../core/runtime/journal-ancestry.ts';
@@ -69,7 +67,6 @@ export type Directory = Map<string, JournalFile>;
 export interface Start extends StartingNode {
   /** Unique in the run. It is also the ID of the journal, if that is new. */
   readonly boot: string;
-  readonly choose: typeof chooseJournals;
 }
 
 /** The journal as one process has it open. */
@@ -92,7 +89,7 @@ export class Journal {
     const lineage = lineageOf(disk);
     const { named } = lineage;
     const files = [...directory.values()].map((file) => ({ ...file, place: placeOf(file, owner) }));
-    const choice = start.choose(start, lineage, files);
+    const choice = chooseJournals(start, lineage, files);
     const entries: JournalEntries = new Map();
     for (const entry of choice.replay.flatMap((file) => [...file.entries.values()]))
       if (!choice.holdsRemovals || entry.kind !== NODE.name) addEntry(schema, entries, entry);
@@ -146,7 +143,7 @@ export class Journal {
     for (const entry of entries) addEntry(this.#schema, this.#file.entries, entry);
   }
 
-  /** Adds what a crash or an earlier release has left out, and drops obsolete entries. */
+  /** Adds what a crash has left out, and drops obsolete entries. */
   catchUp(trustedMs: number): void {
     const records = [...this.#disk.records()];
     this.add(entriesFor(this.#schema, { records, forget: [] }, trustedMs));
@@ -187,18 +184,6 @@ export class Journal {
 export function lineageOf({ metadata }: DiskView): Lineage {
   const text = metadata.get(LINEAGE);
   return text === undefined ? NO_LINEAGE : JSON.parse(text);
-}
-
-/** The choice of release 0.6: the file with the node's name, whatever its history. */
-export function chooseByName<J extends Candidate>(
-  _: StartingNode,
-  __: Lineage,
-  journals: readonly J[],
-): Choice<J> {
-  const own = journals.filter(({ place }) => place === 'own');
-  const ancestry = { ...NO_ANCESTRY, merged: own[0]?.merged ?? [] };
-  const unused = { hold: [], obsolete: [], earlier: [], holdsRemovals: false, isMissing: false };
-  return { ...unused, replay: own, continued: own[0], ancestry, isBehind: false };
 }
 
 /** Merges entries into a disk with this replica, and returns the commits. */

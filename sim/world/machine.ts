@@ -10,7 +10,6 @@ import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { ownClock } from '../../core/runtime/clock-guard.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
-import { chooseJournals } from '../../core/runtime/journal-ancestry.ts';
 import { EPOCH_MS, MS, type NodeClock } from '../lib/clock.ts';
 import type { Limits } from '../plan/limits.ts';
 import type { Options } from '../plan/options.ts';
@@ -19,25 +18,18 @@ import type { PollLies } from './byzantine-messages.ts';
 import { ClusterSecret } from './cluster-secret.ts';
 import { Disk, ESTABLISHED } from './disk.ts';
 import type { Environment, SimNode } from './environment.ts';
-import {
-  chooseByName,
-  type Journal,
-  REPLAY_STEPS,
-  type ReplaySteps,
-  replayInto,
-} from './journal.ts';
+import { type Journal, REPLAY_STEPS, type ReplaySteps, replayInto } from './journal.ts';
 import { JournalHost, type Move } from './journal-host.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
 import type { Changes, CrashPoint, DiskExchange } from './observation.ts';
 import { machineAt, peersOf, roleOf } from './peer-urls.ts';
-import { hasBehaviour, hasFeature, releaseAt } from './release.ts';
 import { replicaAtStart } from './replica.ts';
 import type { Services } from './shell.ts';
 import { type Platform, Process } from './shell.ts';
 import { DISK_FAILURE } from './storage.ts';
 import type { Opener } from './triggers.ts';
-import type { Cryptography, Input, Policy, Release } from './types.ts';
+import type { Cryptography, Input, Policy } from './types.ts';
 import type { NodeView } from './world.ts';
 
 /** A crash that waits for its boundary. */
@@ -61,8 +53,6 @@ export interface Application {
   readonly schema: Schema;
   /** The limits that a seed may vary, besides those of the runtime. */
   readonly limits: readonly Limits[];
-  /** Earlier releases, oldest first. The option `olderRelease` counts them from 1. */
-  readonly releases?: readonly Release[];
   /** How Byzantine nodes alter polls and their answers. */
   readonly pollLies?: PollLies;
   /** The windows that decisions can wait for, by name. */
@@ -80,7 +70,7 @@ export interface Application {
 
   /** The settings with which a node first starts. */
   policyOf(index: number, options: Options): Policy;
-  /** The settings as the machine's release applies them now. */
+  /** The settings as the machine applies them now. */
   inEffect?(policy: Policy, machine: Machine, options: Options): Policy;
   /** Passes the text of the sidecar file to the core, on start and reload. */
   withSidecar?(policy: Policy, text: string | undefined): Policy;
@@ -114,9 +104,6 @@ export class Machine implements NodeView, Platform {
   readonly secret: ClusterSecret = new ClusterSecret();
   /** How many processes have started. */
   boot = 0;
-  /** The release of the running process, or of the last one; undefined for the current code. */
-  release: Release | undefined;
-  isRolledBack = false;
   /** The running node, for its gauges. */
   node: SimNode | undefined;
   /** Multiplies the duration of commits and reads. */
@@ -214,12 +201,6 @@ export class Machine implements NodeView, Platform {
     this.secret.inUse = this.secret.saved;
     this.peerList = 'all';
     this.startedEmpty = !disk.metadata.has(ESTABLISHED);
-    const release = releaseAt(this, this.#env);
-    const { application, options } = this.#env;
-    // The operator puts back the settings that were removed for a rollback.
-    if (options.comebacks === 1 && this.release !== undefined && release === undefined)
-      this.policy = application.policyOf(index, options);
-    this.release = release;
     this.journal = this.#openJournal();
     this.policy = this.inEffect(this.policy);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });
@@ -238,14 +219,6 @@ export class Machine implements NodeView, Platform {
   armCrash(crash: ArmedCrash | undefined): void {
     this.#armed = crash;
     this.#boundariesLeft = crash?.boundary ?? 0;
-  }
-
-  /** Restarts on the same disk with the current code, and turns on every feature at once. */
-  upgrade(policy: Policy): void {
-    this.crash('upgrade');
-    this.release = undefined;
-    this.policy = policy;
-    this.#env.mark('a node was upgraded', this.index);
   }
 
   pause(): void {
@@ -304,10 +277,10 @@ export class Machine implements NodeView, Platform {
   /** The operator restarts a node whose copy is gone, if its peers may be unable to confirm that. */
   restartIfDuplicate(): void {
     const env = this.#env;
-    const { nodes, older, joins, rebuilds, secretsPerHour, permanentFault } = env.options;
+    const { nodes, joins, rebuilds, secretsPerHour, permanentFault } = env.options;
     const all = Array.from({ length: nodes }, (_, index) => index);
     if (!this.isDuplicate || all.filter((index) => env.idOf(index) === this.id).length > 1) return;
-    const mayLackPeers = older + joins + rebuilds + secretsPerHour + permanentFault > 0;
+    const mayLackPeers = joins + rebuilds + secretsPerHour + permanentFault > 0;
     if (mayLackPeers || all.some((index) => env.isRetired(index))) this.crash('restart');
   }
 
@@ -346,18 +319,16 @@ export class Machine implements NodeView, Platform {
     return application.inEffect?.(policy, this, options) ?? policy;
   }
 
-  /** A release without a journal leaves the files alone. */
   #openJournal(): Journal | undefined {
     const { disk, index: node } = this;
     const env = this.#env;
     const move = this.#move;
     this.#move = undefined;
-    if (env.options.journal === 0 || !hasFeature(this, 'journal')) return undefined;
+    if (env.options.journal === 0) return undefined;
     const atUs = env.queue.nowUs;
     const steps = env.build.replaySteps ?? REPLAY_STEPS;
-    const choose = hasBehaviour(this, 'journal-ancestry') ? chooseJournals : chooseByName;
-    const start = { role: roleOf(node, env), boot: `${node}-${this.boot}`, choose };
-    if (move && hasBehaviour(this, 'host-moves') && this.#host.move(move, disk, start))
+    const start = { role: roleOf(node, env), boot: `${node}-${this.boot}` };
+    if (move && this.#host.move(move, disk, start))
       env.mark(`a node started on a ${move.change} host`, node);
     const journal = this.#host.open(disk, start);
     if (journal.toReplay.length > 0) {

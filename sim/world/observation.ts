@@ -77,7 +77,7 @@ export type Observation =
   | (AtNode & {
       readonly kind: 'crash';
       readonly point: CrashPoint;
-      /** What ended the process, such as an upgrade, unless it was a planned crash. Not hashed. */
+      /** What ended the process, such as a restore, unless it was a planned crash. Not hashed. */
       readonly cause?: string | undefined;
       readonly lost: readonly Changes[];
     })

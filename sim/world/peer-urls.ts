@@ -33,14 +33,12 @@ export function roleOf(own: number, env: Environment): StartingNode['role'] {
 
 /**
  * The machine at a URL; undefined if its name does not resolve. With `shortNames`, an advertised
- * name resolves only for a joining node, which its peers do not list before a reload. Earlier
- * releases pass on no aliases, so a node that joins them needs all names to resolve.
+ * name resolves only for a joining node, which its peers do not list before a reload.
  */
 export function machineAt(url: string, env: Environment): number | undefined {
   const index = env.nodeIndex(url.slice(SCHEME.length).replace(DOMAIN, ''));
   const { options } = env;
-  const isOff = options.shortNames === 0 || (options.older > 0 && options.joins > 0);
-  const resolves = isOff || url.endsWith(DOMAIN) || isJoiner(index, options);
+  const resolves = options.shortNames === 0 || url.endsWith(DOMAIN) || isJoiner(index, options);
   return resolves ? index : undefined;
 }
 

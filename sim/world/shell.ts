@@ -26,10 +26,9 @@ import type { Environment } from './environment.ts';
 import { type Message, overTheWire } from './message.ts';
 import type { NodeKeys } from './node-keys.ts';
 import { Peers } from './peers.ts';
-import { hasBehaviour } from './release.ts';
 import { type Hardware, Storage } from './storage.ts';
 import { processOf } from './transport.ts';
-import type { Command, Effect, Input, Release, SimApp } from './types.ts';
+import type { Command, Effect, Input, SimApp } from './types.ts';
 
 /** The duration of one turn of the event loop. */
 const TURN_US = 20;
@@ -41,8 +40,6 @@ export interface Platform extends Hardware {
   readonly boot: number;
   readonly clock: NodeClock;
   readonly descriptor: NodeDescriptor;
-  /** Undefined for the current code. */
-  readonly release: Release | undefined;
   readonly isReady: boolean;
   readonly isCutOff: boolean;
   readonly ownClock: OwnClock;
@@ -135,7 +132,6 @@ export class Process {
       index,
       boot,
       process: processOf(index, boot),
-      release: machine.release,
       host: this.host,
       connections: this.#connections,
       startTimer: this.#startTimer,
@@ -248,8 +244,7 @@ export class Process {
   }
 
   get #listensOnlyWhenReady(): boolean {
-    const isSet = this.#env.options.listenOnlyWhenReady === 1;
-    return isSet && hasBehaviour(this.#machine, 'listen-only-when-ready');
+    return this.#env.options.listenOnlyWhenReady === 1;
   }
 
   /** Why the node cannot sign. The server checks periodically; here it is only when that matters. */
@@ -272,8 +267,7 @@ export class Process {
       signerError: () => signerError,
     };
     const canPeerIssue = this.#peers.clocks.canPeerIssue(machine.now().monoMs);
-    const isCutOff = machine.isCutOff && hasBehaviour(machine, 'cut-off');
-    const alternatives = { canPeerIssue, isCutOff, hasCrlPort: true };
+    const alternatives = { canPeerIssue, isCutOff: machine.isCutOff, hasCrlPort: true };
     const service = clientService(host, machine.isReady ? undefined : 'not ready', alternatives);
     if (service === 'cut off') this.#env.mark(CUT_OFF, machine.index);
     if (service === 'none')

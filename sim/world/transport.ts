@@ -1,7 +1,6 @@
 // What the outgoing calls (calls.ts) and the endpoints (peers.ts) of one simulated process share: its
 // channel, its view of its peers' clocks, and the network.
 
-import { type RefusalName, refuse } from '../../core/channel/refusal.ts';
 import { type LocalState, PeerHealth } from '../../core/gossip/clocks/peer-health.ts';
 import type { StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Host } from '../../core/runtime/host/host.ts';
@@ -9,8 +8,7 @@ import type { Endpoint } from '../plan/plan.ts';
 import { Channel, type ChannelOwner } from './channel.ts';
 import type { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
-import type { ClockReport, Content, PeerContent } from './message.ts';
-import { asSentBy, isReadable } from './older-messages.ts';
+import type { ClockReport, Content } from './message.ts';
 import type { Command, SimApp } from './types.ts';
 
 /** The process that the transport belongs to. */
@@ -41,15 +39,7 @@ export class Transport {
   }
 
   send(to: Endpoint, content: Content): void {
-    this.env.network.send(this.owner.index, to, asSentBy(this.owner.release, content));
-  }
-
-  /** Opens a message. Returns why the channel or this process's release rejects it, if one does. */
-  check(content: PeerContent, open: () => void): RefusalName | undefined {
-    return this.channel.attempt((): undefined => {
-      open();
-      if (!isReadable(this.owner.release, content)) refuse('decoding');
-    });
+    this.env.network.send(this.owner.index, to, content);
   }
 
   observeClock(peer: string, theirMs: number): void {

@@ -17,7 +17,7 @@ import type { ClusterSecret } from './cluster-secret.ts';
 import type { Journal } from './journal.ts';
 import type { LedgerView } from './ledger-view.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
-import type { Command, Cryptography, Policy, Release, SimApp } from './types.ts';
+import type { Command, Cryptography, Policy, SimApp } from './types.ts';
 import type { Unsettled, Wait } from './wait.ts';
 
 /** A read-only view of one machine. */
@@ -58,8 +58,6 @@ export interface NodeView {
   readonly peerList?: PeerList;
   /** Its process started on a database that had never completed a sync. */
   readonly startedEmpty?: boolean;
-  /** The earlier release that it runs; undefined for the current code. */
-  readonly release?: Release | undefined;
   /** The text of the file outside the database, which a restore does not rewind. */
   readonly sidecar?: string | undefined;
   /** The journal of the running process, if it keeps one. */

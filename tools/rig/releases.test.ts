@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
-import { RELEASES as SIMULATED } from '../../sim/release/releases.ts';
 import { installRelease } from './release-build.ts';
 import { RELEASES, releaseNamed } from './releases.ts';
 
@@ -27,13 +26,6 @@ test('a commit that the clone lacks is an error that names the fix', async () =>
   const outcome = await installRelease(release, tempDir()).catch(String);
   assert.match(outcome, 'cannot read release 0.0 from the git history');
   assert.match(outcome, 'git fetch --unshallow');
-});
-
-test('the simulator describes every release', () => {
-  assert.equal(
-    SIMULATED.map(({ commit }) => releaseNamed(commit)),
-    RELEASES,
-  );
 });
 
 test.run();

@@ -18,7 +18,6 @@ import { toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../core/lib/names/identifier.ts';
 import { MS, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
-import { hasBehaviour } from '../../world/release.ts';
 import type { Actor, World } from '../../world/world.ts';
 import { DnsCache } from './dns-cache.ts';
 import { SimulatedMail } from './mail.ts';
@@ -213,7 +212,7 @@ export class SimulatedInternet implements Internet {
     this.#world.schedule(nowUs + (stalls ? TIMEOUT_US : travelUs), () => {
       this.#inFlight--;
       if (stalls) answer(TIMED_OUT);
-      else answer(fails ? this.#failure(request, probe) : this.#look(node, request));
+      else answer(fails ? this.#failure(request, probe) : this.#look(request));
     });
   }
 
@@ -230,7 +229,7 @@ export class SimulatedInternet implements Internet {
   }
 
   /** Validates against what is published right now. */
-  #look(node: number, request: ValidationRequest): ValidationResult {
+  #look(request: ValidationRequest): ValidationResult {
     const { type, identifier, token, accountUrl } = request;
     if (type === 'email-reply-00') {
       this.post.deliver(request);
@@ -243,10 +242,8 @@ export class SimulatedInternet implements Internet {
     const shown = entries.filter(({ shownUs }) => shownUs <= this.#world.nowUs);
     const txt = this.#cachedAnswer(request, shown);
     if (this.#hasPartnerProof(request, shown, txt)) return { ok: true };
-    if (txt !== undefined && !txt.digests.includes(this.#digestOf(request))) {
-      const isReported = hasBehaviour(this.#world.nodes[node]!, 'txt-answers');
-      return { ...WRONG_RECORD, ...(isReported && { txt }) };
-    }
+    if (txt !== undefined && !txt.digests.includes(this.#digestOf(request)))
+      return { ...WRONG_RECORD, txt };
     const right = shown.find((entry) => entry.keyAuthorization === keyAuthorization);
     if (right !== undefined) {
       return { ok: true, ...(right.untilMs !== undefined && { untilMs: right.untilMs }) };

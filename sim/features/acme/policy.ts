@@ -5,7 +5,6 @@ import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Options } from '../../plan/options.ts';
-import { withNewerChallenge } from '../../release/policy.ts';
 import { hasLogCa, withLog } from '../issuance-log/policy.ts';
 import { profilesOf } from './profiles.ts';
 import { withRules } from './rules.ts';
@@ -75,7 +74,7 @@ const OTHER_CAS: readonly CaPolicy[] = [
 /** The policy with which a node first starts. */
 export function policyOf(index: number, options: Options): Policy {
   const cas = options.edgeCases > 0 ? OTHER_CAS : [];
-  const offered = withNewerChallenge({ ...POLICY, cas: [...POLICY.cas, ...cas] }, options);
+  const offered: Policy = { ...POLICY, cas: [...POLICY.cas, ...cas] };
   const plain = { ...offered, externalAccountRequired: options.bindings === 1 };
   const policy =
     options.rules === 0 ? plain : { ...withRules(plain), profiles: profilesOf(160, true) };

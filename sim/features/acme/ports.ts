@@ -27,7 +27,7 @@ export function acmePorts(
       });
     },
     issue: (request, done) => {
-      const signing = signingOutcome(env, machine, request.ca);
+      const signing = signingOutcome(env, machine.index, request.ca);
       const fails = signing?.fails || running.distrustsClock;
       const entropy = `n${index} at ${env.queue.nowUs}`;
       const finish = (): void =>

@@ -40,7 +40,7 @@ export function withRules(policy: Policy): Policy {
     ]),
     accounts: new Map([[firstAccountOf(1), { excluded: { dns: ['c1-1.example'] } }]]),
   };
-  const challengeTypes = [...policy.challengeTypes, 'dns-persist-01'] as const;
+  const challengeTypes = [...policy.challengeTypes, 'dns-account-01', 'dns-persist-01'] as const;
   const mail = { ...policy.mail!, mailsPerMailboxHour: 3, mailsPerAccountHour: 4 };
   return { ...policy, allowsSubdomains: true, challengeTypes, rules, mail };
 }

@@ -6,7 +6,6 @@ import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
 import { MS, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Environment } from '../../world/environment.ts';
-import { hasFeature, type Versioned } from '../../world/release.ts';
 
 const OUTAGE = stream('signer.outage');
 const STALL = stream('signer.stall');
@@ -19,29 +18,25 @@ const STALL_PPM = 100_000;
 /** The product's timeout for a token. */
 const TIMEOUT_US = 10 * SECOND;
 
-type Node = Versioned & { readonly index: number };
-
-export function isTokenDown({ options, draws, queue, phase }: Environment, node: Node): boolean {
-  if (phase !== 'safety' || !hasFeature(node, 'hardware-tokens')) return false;
+export function isTokenDown({ options, draws, queue, phase }: Environment, index: number): boolean {
+  if (phase !== 'safety') return false;
   const period = Math.floor(queue.nowUs / PERIOD_US);
-  return draws.chance(options.signerFailPpm, OUTAGE, node.index, period);
+  return draws.chance(options.signerFailPpm, OUTAGE, index, period);
 }
 
 /** How a signature that is requested now turns out; undefined if the key is in memory. */
 export function signingOutcome(
   env: Environment,
-  node: Node,
+  index: number,
   ca: string,
 ): { readonly afterUs: number; readonly fails: boolean } | undefined {
   const { options, draws, phase } = env;
   const { nowUs } = env.queue;
-  const { index } = node;
   // The issuance log has a key file only.
-  if (options.signerFailPpm === 0 || !hasFeature(node, 'hardware-tokens') || ca === LOG_CA)
-    return undefined;
+  if (options.signerFailPpm === 0 || ca === LOG_CA) return undefined;
   const afterUs = draws.exponential(MEAN_US, DELAY, index, nowUs);
   if (phase !== 'safety') return { afterUs, fails: false };
-  const fails = isTokenDown(env, node);
+  const fails = isTokenDown(env, index);
   if (!draws.chance(STALL_PPM, STALL, index, nowUs)) return { afterUs, fails };
   return { afterUs: fails ? TIMEOUT_US : draws.below(TIMEOUT_US, DELAY, index, nowUs), fails };
 }

@@ -6,7 +6,6 @@ import type { AuditPassage } from '../../../core/features/audit/contract.ts';
 import { lineHash } from '../../../core/features/audit/page.ts';
 import type { Checker, Finding } from '../../check/checker.ts';
 import { nodeFinding } from '../../check/explanation.ts';
-import { isExempt } from '../../world/release.ts';
 import type { WorldView } from '../../world/world.ts';
 
 /** The tail of a chain: the next line number and the hash of the last line. */
@@ -25,7 +24,6 @@ export function auditLog(): Checker {
     assumesHonestPeers: true,
     observe: (observation, world) => {
       if (observation.kind !== 'visible' || observation.effect.kind !== 'audited') return undefined;
-      if (isExempt(world.nodes[observation.node]!, 'audit-log')) return undefined;
       return follow(ends, observation.effect.passage, world, observation.node);
     },
   };

@@ -12,7 +12,6 @@ import type { EffectOf } from '../../../core/modules.ts';
 import { type Checker, on } from '../../check/checker.ts';
 import { recordFinding } from '../../check/explanation.ts';
 import { storedBy } from '../../check/writes.ts';
-import { isExempt } from '../../world/release.ts';
 import { linesIn } from './lines.ts';
 
 const INVARIANT = 'an action and its audit line commit together';
@@ -143,8 +142,6 @@ export function auditedActions(): Checker {
           if (events.length > 0) world.judged();
           const event = events.find((each) => !hasLine(effect, each, now.wallMs));
           if (event === undefined) continue;
-          if (world.excused('earlier-release', isExempt(world.nodes[node]!, 'audited-actions')))
-            continue;
           const what = `commits a change to ${record.kind} ${record.id} without "${event}"`;
           return recordFinding(world, INVARIANT, node, record, what);
         }

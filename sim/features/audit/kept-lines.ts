@@ -6,7 +6,6 @@ import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { headId, readAuditPage } from '../../../core/features/audit/page.ts';
 import { type Checker, perDisk, perRow } from '../../check/checker.ts';
 import type { DiskView } from '../../world/observation.ts';
-import { isExempt } from '../../world/release.ts';
 
 export function keptAuditLines(): Checker {
   /** The lines that have been readable on each disk, with the ID of their latest page. */
@@ -16,8 +15,7 @@ export function keptAuditLines(): Checker {
     assumesHonestPeers: true,
     ...perRow(({ after }, { node }, world) => {
       const lines = linesOn(node, world);
-      if (isExempt(world.nodes[node]!, 'audit-log')) lines.clear();
-      else if (after && isReadable(after, world.nodes[node]!.disk))
+      if (after && isReadable(after, world.nodes[node]!.disk))
         for (const line of readAuditPage(after).lines) lines.set(line, after.id);
       return undefined;
     }),

@@ -11,7 +11,6 @@ import type { EffectOf } from '../../../core/modules.ts';
 import { type Checker, type Observed, on } from '../../check/checker.ts';
 import { ANYTHING, difference, SOME_TEXT } from '../../check/difference.ts';
 import { nodeFinding } from '../../check/explanation.ts';
-import { isExempt } from '../../world/release.ts';
 import type { WorldView } from '../../world/world.ts';
 
 const INVARIANT = 'an audit line says what happened';
@@ -23,8 +22,6 @@ export function auditLines(): Checker {
     step: (step, world) => {
       const wrong = wrongStep(step, world);
       if (!wrong) return undefined;
-      if (world.excused('earlier-release', isExempt(world.nodes[step.node]!, 'audit-log')))
-        return undefined;
       return nodeFinding(world, INVARIANT, step.node, wrong);
     },
   });

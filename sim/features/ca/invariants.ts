@@ -7,7 +7,6 @@ import type { Checker, Observed } from '../../check/checker.ts';
 import { peersIn } from '../../check/peers.ts';
 import { storedBy } from '../../check/writes.ts';
 import { isDisplaced } from '../../invariant/history.ts';
-import { isExempt } from '../../world/release.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
 import {
   type ChainFile,
@@ -55,8 +54,6 @@ export function rollover(): Checker {
     if (next === undefined) overdueUs.delete(name);
     else if (!overdueUs.has(name)) overdueUs.set(name, atUs);
     if (next === undefined || atUs <= overdueUs.get(name)! + LAG_US) return undefined;
-    if (world.excused('earlier-release', isExempt(world.nodes[node]!, 'rollover')))
-      return undefined;
     return `issues from ${id}, although ${keyOf(next)} is due`;
   };
   const judge: Judge = (step, known, world) => {

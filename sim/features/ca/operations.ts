@@ -10,7 +10,6 @@ import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { SECOND } from '../../lib/clock.ts';
 import { type Stream, stream } from '../../lib/prng.ts';
 import type { Planner } from '../../plan/plan.ts';
-import { hasFeature } from '../../world/release.ts';
 import type { NodeView } from '../../world/world.ts';
 import { forAll, type Operator, type OperatorActions, statusIn } from '../operator.ts';
 import { planActs } from '../operators/plan.ts';
@@ -94,11 +93,10 @@ function planOperations(gap: Stream, flow: Stream, names: readonly string[]): Pl
   );
 }
 
-/** Operators wait until every node has CA records. Byzantine nodes could corrupt the JSON files. */
+/** Byzantine nodes could corrupt the JSON files. */
 function open(operator: Operator, at: number): Session | undefined {
   const { nodes, options } = operator.world;
-  const isSafe = options.liars === 0 && nodes.every((node) => hasFeature(node, 'ca-records'));
-  return isSafe && hasCaChanges(options)
+  return options.liars === 0 && hasCaChanges(options)
     ? new Session(operator, nodes[operator.member(at)]!)
     : undefined;
 }
@@ -214,9 +212,8 @@ class Session {
       notAfterMs: this.#nowMs() + (1 + (pick % 60)) * 1000,
       pem: 'subordinate',
     };
-    const { index, release } = this.#node;
-    const canReplace = release?.commands.includes('replace-subordinate-ca') ?? true;
-    const old = canReplace ? known?.all[pick % known.all.length] : undefined;
+    const { index } = this.#node;
+    const old = known?.all[pick % known.all.length];
     const id = old && subordinateId(old);
     // The operator names the predecessor at once, afterwards or never, or says that it is in use.
     const timing = (['at once', 'afterwards', 'never', 'undo'] as const)[(pick >> 1) % 4];

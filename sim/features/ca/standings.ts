@@ -27,8 +27,7 @@ export function standings(): Checker {
         .filter(({ id }) => id.startsWith(CA))
         .map((ca) => wrongStanding(ca, issuers, isIntact))
         .find(Boolean);
-      const hasNoStandings = world.nodes[node]!.release?.settings.includes('issuers') === false;
-      if (!wrong || world.excused('earlier-release', hasNoStandings)) return undefined;
+      if (!wrong) return undefined;
       return nodeFinding(world, INVARIANT, node, wrong);
     },
   });

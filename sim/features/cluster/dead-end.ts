@@ -9,7 +9,7 @@ export function loneStrictNode(world: WorldView): DeadEnd | undefined {
   const { cluster, nodes, options } = world;
   const [last] = cluster;
   const isAlone = nodes.length > 1 && cluster.length === 1 && last!.isReady;
-  const isStuck = isAlone && durabilityOf(last!, options) === 'strict';
+  const isStuck = isAlone && durabilityOf(options) === 'strict';
   return world.excused('no-second-disk', isStuck)
     ? { reason: 'only one node is left, and strict durability needs two', blocks: 'actors' }
     : undefined;

@@ -11,7 +11,6 @@ import { type Checker, on } from '../../check/checker.ts';
 import { nodeFinding } from '../../check/explanation.ts';
 import { isEnforced } from '../../world/cluster-secret.ts';
 import type { Content } from '../../world/message.ts';
-import { hasFeature } from '../../world/release.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
 
 const INVARIANT = 'a rekey shuts out old copies, and no healthy member';
@@ -84,7 +83,7 @@ export function outdatedCopies(): Checker {
       // Only the first delivery is judged, because a response does not say which one it follows.
       secrets.delete(content);
       const receiver = world.nodes[to]!;
-      if (receiver.isPaused || !hasFeature(receiver, 'secret-proofs')) return;
+      if (receiver.isPaused) return;
       const { inUse } = receiver.secret!;
       const isHandshake = content.kind === 'introduce';
       const required = isHandshake ? inUse : inUse.filter(isEnforced);

@@ -2,10 +2,10 @@
 // The status is compared with the node's view of its peers, which the checkers of gossip judge.
 
 import { vectorOf } from '../../../core/crdt/replica.ts';
+import { PROTOCOL } from '../../../core/gossip/versions/protocol.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
 import { ANYTHING, SOME_TEXT } from '../../check/difference.ts';
 import { bodyOf } from '../../check/response-body.ts';
-import { protocolOf } from '../../world/release.ts';
 import type { Answered } from '../outcome.ts';
 import { type CommandModels, type Expected, refused } from '../results.ts';
 
@@ -92,7 +92,7 @@ function status(answered: Answered): Expected {
       .sort()
       .map((id) => member(id, answered)),
     removed: [...removed].sort(),
-    protocol: protocolOf(node),
+    protocol: PROTOCOL,
   };
   return { result };
 }

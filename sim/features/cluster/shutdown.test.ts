@@ -44,9 +44,8 @@ function withResult(members: object): Mutation {
   });
 }
 
-test('a correct shutdown passes, and so does a release without the command', () => {
+test('a correct shutdown passes', () => {
   assert.is(leaving(UNCHANGED), '');
-  assert.is(leaving(UNCHANGED, { older: 1, olderRelease: 1 }), '');
 });
 
 test('a node must release its leases', () => {

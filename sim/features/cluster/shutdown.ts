@@ -19,7 +19,6 @@ import { bodyOf } from '../../check/response-body.ts';
 import { type Judge, perTraffic, type Traffic } from '../../check/traffic.ts';
 import { isMergeAt, storedBy } from '../../check/writes.ts';
 import type { WorldView } from '../../world/world.ts';
-import { isUnknownCommand } from '../results.ts';
 
 const INVARIANT = 'a node that stops hands over its leases and its writes';
 
@@ -52,8 +51,7 @@ class Process implements Judge {
     const { input, effects } = step;
     for (const { id, fields } of storedBy(step)) if ('mail' in fields) this.#emails.add(id);
     let wrong = step.now.monoMs < this.#awayUntilMonoMs ? this.#judgeClaims(step) : undefined;
-    const isLeave = input.kind === 'command' && input.command.kind === 'leave';
-    if (isLeave && !isUnknownCommand(world.nodes[step.node]!, input.command))
+    if (input.kind === 'command' && input.command.kind === 'leave')
       wrong = this.#begin(input.request, step) ?? wrong;
     for (const [request, leave] of this.#open) {
       wrong ??= leave.deadlines.takeOverdue();

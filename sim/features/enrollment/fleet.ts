@@ -1,16 +1,13 @@
 // The devices of a run, and how their requests reach the nodes. Workloads and people are devices with tokens.
 // After a lost response or a temporary error, a device sends the same request to the next node.
-// Invariant: a device never picks a node that runs a release before 0.9, which has no EST listener.
-// A person also avoids 0.9, which has no login page.
 
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import type { Identifier } from '../../../core/lib/names/identifier.ts';
 import { readField } from '../../check/read-field.ts';
 import { bodyOf } from '../../check/response-body.ts';
-import { hasBehaviour } from '../../world/release.ts';
 import type { World } from '../../world/world.ts';
 import { type Operator, statusIn } from '../operator.ts';
-import { type CommandOf, isUnknownCommand } from '../results.ts';
+import type { CommandOf } from '../results.ts';
 import { creationOf, type DeviceKey } from './keys.ts';
 
 export interface Issued {
@@ -49,8 +46,6 @@ interface Fleet {
 }
 
 const MAX_ATTEMPTS = 8;
-/** A node that was rolled back while a request was on its way responds with 404. */
-const TEMPORARY = [404, 503];
 const FLEETS = new WeakMap<Operator, Fleet>();
 
 export function fleetOf(operator: Operator): Fleet {
@@ -99,11 +94,7 @@ export function send(
   attempt = 1,
 ): void {
   const { world } = operator;
-  const listening = world.cluster.filter((each) => {
-    const isLogin = command.credential.type === 'login';
-    return isLogin ? hasBehaviour(each, 'logins') : !isUnknownCommand(each, command);
-  });
-  const node = listening[at % listening.length]?.index;
+  const node = world.cluster[at % world.cluster.length]?.index;
   if (node === undefined) {
     done();
     return;
@@ -111,7 +102,7 @@ export function send(
   operator.command(node, command, (reply) => {
     const status = statusIn(reply) ?? 503;
     const body = reply?.kind === 'response' ? bodyOf(reply.response) : undefined;
-    if (TEMPORARY.includes(status) && attempt < MAX_ATTEMPTS) {
+    if (status === 503 && attempt < MAX_ATTEMPTS) {
       if (body === undefined) world.mark('a device retried after a lost response', node);
       operator.later(() => send(operator, at + 1, command, done, attempt + 1));
       return;

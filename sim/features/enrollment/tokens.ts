@@ -16,7 +16,7 @@ const SECOND_OWNER = '43';
 const ENDINGS = ['', "'s", '', '+VPN'];
 const ENDING_SECS = 15;
 
-/** By profile. `people` has no URI, so it works while the feature gate for URIs is closed. */
+/** By profile. */
 export const TOKEN_RULES: ReadonlyMap<string, TokenRule> = new Map([
   [
     WORKLOADS,

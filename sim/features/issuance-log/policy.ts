@@ -3,20 +3,16 @@
 import type { LogPolicy } from '../../../core/features/issuance-log/contract.ts';
 import { voteFileText } from '../../../core/features/issuance-log/vote-file.ts';
 import type { Sequence } from '../../lib/prng.ts';
-import { isJoiner } from '../../plan/members.ts';
 import type { Options } from '../../plan/options.ts';
-import { RELEASES } from '../../release/releases.ts';
 
 interface WithLog {
   readonly log?: LogPolicy;
 }
 
 /** The settings with which a node first starts; undefined if it keeps no log. */
-export function logPolicy(index: number, options: Options): LogPolicy | undefined {
-  const { nodes, logSecs } = options;
-  const older = nodesWithoutLog(options);
-  if (logSecs === 0 || index < older) return undefined;
-  const founder = `n${older < nodes && !isJoiner(older, options) ? older : 0}`;
+export function logPolicy(index: number, { logSecs }: Options): LogPolicy | undefined {
+  if (logSecs === 0) return undefined;
+  const founder = 'n0';
   const log = { id: 'log', founder, intervalMs: logSecs * 1000 };
   // The first vote file is created with the log's key.
   const voteFile = voteFileText({ voter: founder, count: 0 });
@@ -44,12 +40,12 @@ export function withLog<P extends WithLog>(
 }
 
 /**
- * Whether a CA issues through the log. Legacy peers could not finish its orders, a Byzantine voter
- * can stall the log, and the real CA has no log key.
+ * Whether a CA issues through the log. A Byzantine voter can stall the log, and the real CA has no
+ * log key.
  */
 export function hasLogCa(options: Options): boolean {
   const { logSecs, liars, realCrypto } = options;
-  return logSecs > 0 && nodesWithoutLog(options) === 0 && liars === 0 && realCrypto === 0;
+  return logSecs > 0 && liars === 0 && realCrypto === 0;
 }
 
 /** Adds the vote file's text to a policy, as the server does on start and reload. */
@@ -58,9 +54,4 @@ export function withVoteFile<P extends WithLog>(policy: P, voteFile: string | un
   return log === undefined || voteFile === undefined
     ? policy
     : { ...policy, log: { ...log, voteFile } };
-}
-
-/** How many nodes, counted from the first, cannot keep the issuance log. */
-function nodesWithoutLog(options: Options): number {
-  return RELEASES[options.olderRelease - 1]?.settings.includes('log') ? 0 : options.older;
 }

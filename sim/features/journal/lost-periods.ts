@@ -10,7 +10,6 @@ import type { Environment } from '../../world/environment.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Process } from '../../world/shell.ts';
 import { Operator } from '../operator.ts';
-import { isUnknownCommand } from '../results.ts';
 
 /** The later ones find the record, and may have more evidence. */
 const ROUNDS = 3;
@@ -25,7 +24,6 @@ export function noteLoss(running: Process, machine: Machine, env: Environment): 
     syncAgesMs,
     isTentative: false,
   } as const;
-  if (isUnknownCommand(machine, command)) return;
   const operator = env.actors.find((actor) => actor instanceof Operator);
   const round = (left: number): void => {
     running.later(retryPauseUs(2 * SECOND, env.options), () => {

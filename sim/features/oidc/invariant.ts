@@ -13,7 +13,6 @@ import type { Checker } from '../../check/checker.ts';
 import { recordFinding } from '../../check/explanation.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { type Held, perWrite } from '../../check/writes.ts';
-import { asSeenBy } from '../../world/release.ts';
 import type { Command } from '../../world/types.ts';
 import type { NodeView } from '../../world/world.ts';
 
@@ -30,13 +29,13 @@ export function singleSignOn(): Checker {
   /** For each login, the account's operators that the node had stored when it arrived. */
   const knownAtArrival = new WeakMap<Login, readonly StoredRecord[]>();
 
-  const noteArrival = (login: Login, { disk, release }: NodeView) => {
+  const noteArrival = (login: Login, { disk }: NodeView) => {
     const stored = [...(ids.get(accountOf(login)) ?? [])].flatMap(
       (id) => disk.get('operator', id) ?? [],
     );
     knownAtArrival.set(
       login,
-      stored.filter((each) => 'login' in asSeenBy(release, each).fields),
+      stored.filter((each) => 'login' in each.fields),
     );
   };
 

@@ -63,9 +63,4 @@ test('disabling wins over a login on the other side of a partition', () => {
   ]);
 });
 
-test('no one logs in while a node runs an earlier release', () => {
-  const logins = [0, 1].map((node) => act(10, node, 'oidc-login', AUDITOR));
-  assert.equal(responses(logins, 'older = 1').flat().sort(), ['oidc-login 404', 'oidc-login 409']);
-});
-
 test.run();

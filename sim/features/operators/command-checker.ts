@@ -8,9 +8,8 @@ import type { Invariant } from '../../check/invariants.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { type Held, perWrite } from '../../check/writes.ts';
 import type { ClockErrorsView } from '../../world/ledger-view.ts';
-import { asSeenBy } from '../../world/release.ts';
-import type { NodeView, WorldView } from '../../world/world.ts';
-import { isInvalidCommand, isUnknownCommand } from '../results.ts';
+import type { WorldView } from '../../world/world.ts';
+import { isInvalidCommand } from '../results.ts';
 
 type Lookup = (
   kind: 'certificate' | 'notice' | 'revoked-serial',
@@ -45,12 +44,10 @@ export function commandChecker<K extends Command['kind']>(
       if (input.kind !== 'command' || !kinds.includes(input.command.kind as K)) return undefined;
       const { command } = input;
       const { status } = response;
-      const view = world.nodes[node]!;
-      // results.ts checks that an invalid or unknown command is refused.
-      if (status === 503 || isInvalidCommand(command) || isUnknownCommand(view, command))
-        return undefined;
+      // results.ts checks that an invalid command is refused.
+      if (status === 503 || isInvalidCommand(command)) return undefined;
       world.judged();
-      const records = { before: lookupIn(before, view), after: lookupIn(after, view) };
+      const records = { before: lookupIn(before), after: lookupIn(after) };
       const wrong = judge({
         command,
         status,
@@ -71,9 +68,6 @@ export function commandChecker<K extends Command['kind']>(
   return { name, assumesHonestPeers: true, ...hooks };
 }
 
-function lookupIn(held: Held, { release }: NodeView): Lookup {
-  return (kind, id) => {
-    const record = held({ kind, id });
-    return record && asSeenBy(release, record);
-  };
+function lookupIn(held: Held): Lookup {
+  return (kind, id) => held({ kind, id });
 }

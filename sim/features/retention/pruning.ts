@@ -12,7 +12,6 @@ import { type Checker, type Finding, type Observed, on, perDisk } from '../../ch
 import { recordFinding, recordText, vectorOfDisk } from '../../check/explanation.ts';
 import type { Invariant } from '../../check/invariants.ts';
 import type { DiskView } from '../../world/observation.ts';
-import { hasFeature } from '../../world/release.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
 import { LOG } from '../issuance-log/state.ts';
 
@@ -28,7 +27,7 @@ export function pruning(): Checker {
   const durable = ({ node }: Observed<'durable'>, world: WorldView): Finding | undefined => {
     const rows = world.ledger.lastCommit.filter(({ key }) => key.kind === 'certificate');
     if (rows.length === 0) return undefined;
-    const { disk, release } = world.nodes[node]!;
+    const { disk } = world.nodes[node]!;
     const pruned = prunedBy(node, world);
     const { resets } = watermarkOn(disk);
     const found = (invariant: Invariant, verb: string, record: StoredRecord): Finding => {
@@ -37,10 +36,7 @@ export function pruning(): Checker {
     for (const { key, before, after } of rows) {
       const past = pruned.get(key.id);
       if (before || !after || past?.resets !== resets || !covers(past.vector, after.dot)) continue;
-      if (
-        isDue(after, disk) &&
-        !world.excused('earlier-release', !hasFeature({ release }, 'pruning'))
-      )
+      if (isDue(after, disk))
         return found('a pruned certificate never comes back', 'stores again', after);
     }
     for (const { key, before, after } of rows) {
@@ -93,7 +89,6 @@ export function pruning(): Checker {
 /** issuance-log/invariant/completeness.ts reports the certificates that wait for the log. */
 function hasMoreToPrune(node: NodeView): boolean {
   const { disk, policy } = node;
-  if (!hasFeature(node, 'pruning')) return false;
   if (watermarkOn(disk).beforeMs > node.now().wallMs - DAY_MS) return false;
   const due = [...disk.records()].filter((one) => one.kind === 'certificate' && isDue(one, disk));
   return due.length > 0 && due.every((record) => !policy.log || !awaitsLog(record, disk));

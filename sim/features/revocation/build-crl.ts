@@ -19,7 +19,7 @@ export function crlPort(
 ): AcmePorts['buildCrl'] {
   return (order, done) => {
     const built = buildCrl(env.crypto, order, machine.disk, env.options);
-    const signing = signingOutcome(env, machine, order.ca);
+    const signing = signingOutcome(env, machine.index, order.ca);
     const fails = signing?.fails || running.distrustsClock;
     running.later(CRL_US + (signing?.afterUs ?? 0), () => done(fails ? 'unavailable' : built));
   };

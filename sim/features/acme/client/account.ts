@@ -48,9 +48,7 @@ export const ACCOUNT_STAGES: Stages = {
       }
       // The key was retired by deactivation or a key change, so a user would create a new one.
       startOver(world, client);
-      if (!flow.mustSucceed) return failure(response);
-      const isUsedUp = response.status === 403 && flow.memory.mustBind && !sharesEabKeys(world);
-      return isUsedUp ? done('no EAB key left') : go('account');
+      return flow.mustSucceed ? go('account') : failure(response);
     },
   },
 
@@ -178,11 +176,6 @@ export const ACCOUNT_STAGES: Stages = {
     take: (_, response) => (response.status === 200 ? done('directory') : failure(response)),
   },
 };
-
-/** A release without shared EAB keys accepts the key that all clients fall back on only once. */
-function sharesEabKeys({ cluster }: World): boolean {
-  return cluster.every(({ release }) => release?.settings.includes('sharedEabKeys') ?? true);
-}
 
 function triesKey({ options }: World, { habits }: ClientState): boolean {
   return habits.isBound || options.grants === 1;

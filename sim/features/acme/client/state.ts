@@ -160,7 +160,7 @@ export function newClient(world: World, index: number): ClientState {
     index,
     habits: {
       ...habitsOf(world.draws, index),
-      ...(world.options.older > 0 && index % 2 === 0 && { challenge: 'dns-account-01' }),
+      ...(world.options.rules === 1 && index % 4 === 2 && { challenge: 'dns-account-01' }),
       ...(world.options.rules === 1 && index % 4 === 3 && { challenge: 'dns-persist-01' }),
     },
     node: world.draws.below(world.cluster.length, NODE, index, 0),

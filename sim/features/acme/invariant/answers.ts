@@ -11,7 +11,6 @@ import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import type { Command, EffectOf } from '../../../../core/modules.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { recordFinding } from '../../../check/explanation.ts';
-import { isExempt } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { isInvalidCommand } from '../../results.ts';
 import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
@@ -51,11 +50,7 @@ export function answers(): Checker {
         const model = createStore(seen, world);
         return { model, open: new Map(), authenticated: new WeakSet(), commands: new Map() };
       },
-      (node, step, world) => {
-        const finding = follow(node, responses, step, world);
-        const isOlder = isExempt(world.nodes[step.node]!, 'answers');
-        return finding && world.excused('earlier-release', isOlder) ? undefined : finding;
-      },
+      (node, step, world) => follow(node, responses, step, world),
     ),
   };
 }
@@ -90,7 +85,7 @@ function follow(
       finding ??= recordFinding(world, INVARIANT, node, id, `runs ${command.kind} ${id}: ${error}`);
     }
     if (web !== undefined && effect.response.handedBack === undefined) {
-      if (!isExempt(world.nodes[node]!, 'answers')) world.judged();
+      world.judged();
       const { response } = effect;
       const wrong =
         response.from === undefined

@@ -3,7 +3,6 @@
 // secret, or that stays disabled after it was put back. answers.ts trusts these records.
 
 import { type Checker, on } from '../../../check/checker.ts';
-import { hasBehaviour } from '../../../world/release.ts';
 import type { Wait } from '../../../world/wait.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { fingerprintOf, isRetired, listedSecrets } from '../model/eab.ts';
@@ -24,7 +23,7 @@ export function configuredKeys(): Checker {
 
 function unpublishedKey(node: NodeView, world: WorldView): Wait | undefined {
   const { id, index, policy, disk, isReady } = node;
-  if (!isReady || !hasBehaviour(node, 'eab-listings')) return undefined;
+  if (!isReady) return undefined;
   world.judged();
   const outdated = [...policy.eabKeys.keys(), TEAM_KID].find((kid) => {
     const key = disk.get('eab', kid);

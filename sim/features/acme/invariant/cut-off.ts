@@ -7,7 +7,6 @@ import { nodeFinding } from '../../../check/explanation.ts';
 import { type Syncs, syncsOf } from '../../../check/syncs.ts';
 import { isDisplaced } from '../../../invariant/history.ts';
 import { durabilityOf } from '../../../world/build.ts';
-import { hasBehaviour } from '../../../world/release.ts';
 import { CUT_OFF } from '../../../world/shell.ts';
 import type { WorldView } from '../../../world/world.ts';
 
@@ -32,7 +31,7 @@ export function cutOff(): Checker {
 
 function judgeAccepted({ links }: Syncs, node: number, world: WorldView): Finding | undefined {
   const view = world.nodes[node]!;
-  if (durabilityOf(view, world.options) !== 'strict' || !hasBehaviour(view, 'cut-off')) return;
+  if (durabilityOf(world.options) !== 'strict') return;
   world.judged();
   const peers = view.node?.context.gossip?.membership.peers ?? [];
   const isDown = (peer: string) => links.some((link) => link.peer === peer && link.isDown);
@@ -44,8 +43,7 @@ function judgeRefused({ links }: Syncs, node: number, world: WorldView): Finding
   world.judged();
   const refusal = (why: string) =>
     nodeFinding(world, INVARIANT, node, `refuses a client as cut off, although ${why}`);
-  if (durabilityOf(world.nodes[node]!, world.options) !== 'strict')
-    return refusal('its durability is not strict');
+  if (durabilityOf(world.options) !== 'strict') return refusal('its durability is not strict');
   if (links.length < 2) return refusal('its peers cannot form a pair');
   const reachable = links.find(({ isSteady, peer }) => isSteady && !isDisplaced(peer, world));
   return reachable && refusal(`it reaches ${reachable.peer}`);

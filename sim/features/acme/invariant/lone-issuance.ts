@@ -21,7 +21,7 @@ class Process implements Judge {
   }
 
   judge({ node, input, effects }: Observed<'step'>, world: WorldView): Finding | undefined {
-    if (durabilityOf(world.nodes[node]!, world.options) !== 'strict') return undefined;
+    if (durabilityOf(world.options) !== 'strict') return undefined;
     if (input.kind === 'command' && input.command.kind === 'issue-manually')
       this.#open.set(input.request, this.#wasLoading);
     this.#wasLoading = this.#traffic.isLoading;

@@ -2,7 +2,7 @@
 // the policy in force at that moment allows it, with the requested names and key and after a CAA
 // check, and no manual certificate is stored that was not handed to an operator.
 // A renewal keeps its profile, and is denied if the node knows that the old certificate is revoked.
-// Other checkers cover its audit line, its second disk, its feature gate, the issuance log and CRLs.
+// Other checkers cover its audit line, its second disk, the issuance log and CRLs.
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
@@ -125,10 +125,8 @@ function wrongAnswer(
   const hadTerms = policies.map((policy) => hasTerms(policy, command));
   if (response.status !== 200) {
     if (stored !== undefined) return `answers ${code}, but stores the certificate ${stored.id}`;
-    // reasons-for-503.ts judges the first. An earlier release has no such command.
-    if (response.status === 503 || code === 'unknown_route') return undefined;
-    // model/results.ts judges a closed feature gate, and a renewal of a missing certificate.
-    if (code === 'conflict' || code === 'not_found') return undefined;
+    // reasons-for-503.ts judges a 503, and model/results.ts a renewal of a missing certificate.
+    if (response.status === 503 || code === 'not_found') return undefined;
     const isJustified = denial !== undefined || hadTerms.includes(false) || wasRefused;
     return code === 'issuance_denied' && isJustified ? undefined : `refuses with "${error}"`;
   }

@@ -6,7 +6,6 @@ import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { originOf, recordFinding, recordText } from '../../../check/explanation.ts';
 import { perWrite } from '../../../check/writes.ts';
-import { isExempt } from '../../../world/release.ts';
 
 const INVARIANT = 'a compromised key is never certified again';
 
@@ -21,8 +20,6 @@ export function reportedKeys(): Checker {
         if (certificateSpec(record).account === IMPORTED) continue;
         world.judged();
         if (!held({ kind: 'compromised-key', id: certificateSpec(record).spkiHash })) continue;
-        if (world.excused('earlier-release', isExempt(world.nodes[node]!, 'reported-keys')))
-          continue;
         const what = `issues ${recordText(record)} for a key that was reported`;
         return recordFinding(world, INVARIANT, node, record, what);
       }

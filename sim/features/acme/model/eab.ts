@@ -8,7 +8,6 @@ import { EAB } from '../../../../core/features/acme/records/kinds.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
 import { difference } from '../../../check/difference.ts';
 import { readField } from '../../../check/read-field.ts';
-import { hasBehaviour } from '../../../world/release.ts';
 import type { Scene } from '../../outcome.ts';
 import type { Binding } from '../client/exchange-metadata.ts';
 import type { SimCrypto } from '../crypto.ts';
@@ -48,11 +47,7 @@ function isCurrentSecret(
 }
 
 /** A node that lists a key stores its secret too, for the nodes that do not list it. */
-export function wrongListing(
-  kid: string,
-  { world, node, policy, after }: Scene,
-): string | undefined {
-  if (!hasBehaviour(node, 'eab-listings')) return undefined;
+export function wrongListing(kid: string, { world, policy, after }: Scene): string | undefined {
   const key = after('eab', kid);
   const stored = readField(EAB, key, 'replacement') ?? readField(EAB, key, 'secret');
   return difference(

@@ -14,8 +14,6 @@ import {
 } from '../../../../core/features/acme/records/records.ts';
 import type { Observed } from '../../../check/checker.ts';
 import type { DiskView } from '../../../world/observation.ts';
-import { asSeenBy } from '../../../world/release.ts';
-import type { Release } from '../../../world/types.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { POLICY } from '../policy.ts';
 import type { ModelStore } from './types.ts';
@@ -43,7 +41,6 @@ export class NodeModelStore implements ModelStore {
   readonly node: string;
   policy: Policy;
   readonly #shared: Shared;
-  readonly #release: Release | undefined;
   readonly #rows = new Map<string, StoredRecord>();
   /** The records that the last persist replaced, kept until `settle`. */
   #before = new Map<string, StoredRecord | undefined>();
@@ -54,10 +51,9 @@ export class NodeModelStore implements ModelStore {
   constructor(
     disk: DiskView,
     shared: Shared,
-    { id = '', policy = POLICY, release }: Partial<NodeView> = {},
+    { id = '', policy = POLICY }: Partial<NodeView> = {},
   ) {
     this.node = id;
-    this.#release = release;
     this.policy = policy;
     this.#shared = shared;
     for (const record of disk.records()) this.#put(record);
@@ -121,8 +117,7 @@ export class NodeModelStore implements ModelStore {
     return this.#shared.wasLost(kind, id) && this.get(kind, id) === undefined;
   }
 
-  #put(stored: StoredRecord): void {
-    const record = asSeenBy(this.#release, stored);
+  #put(record: StoredRecord): void {
     this.#rows.set(keyText(record), record);
     const { kind, id, fields } = record;
     // The account may have held this key only in a version that this node never received.

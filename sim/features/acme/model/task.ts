@@ -24,15 +24,11 @@ export function wrongTaskAnswer(
   if (command.kind === 'log-status') return undefined;
   if (command.kind === 'create-eab') {
     const key = model.get('eab', command.kid);
-    // A feature gate may be closed.
-    if (command.grants !== undefined && body['code'] === 'conflict') return undefined;
     if (status === 409) return key === undefined ? 'a key exists that is not there' : undefined;
     return readField(EAB, key, 'secret') === undefined
       ? 'a key was created but not stored'
       : undefined;
   }
-  // results.ts judges whether its feature gate may be closed.
-  if (command.kind === 'add-ca-file' && body['code'] === 'conflict') return undefined;
   if (status !== 200) return `${status} for a valid command`;
   return matchesRecords(command, body, model) ? undefined : 'the answer differs from the records';
 }

@@ -292,8 +292,7 @@ function denialOf(order: StoredRecord, scene: Scene): string | undefined {
   if (spec.profile !== undefined && !policy.profiles?.has(spec.profile))
     return 'its profile was deleted';
   const report = get('compromised-key', ORDER.read(order, 'csr')?.spkiHash ?? '');
-  // Release 0.1 stores such a record, but knows none of its fields.
-  return report?.fields['made'] === undefined ? undefined : 'its key was reported as compromised';
+  return report === undefined ? undefined : 'its key was reported as compromised';
 }
 
 function hasValidAccount(id: string, { before: get }: Scene): boolean {

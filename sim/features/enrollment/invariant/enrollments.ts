@@ -24,7 +24,6 @@ import { isCounted, keysFor, keysOf, Usage } from '../../acme/invariant/usage.ts
 import { renewalWindow } from '../../acme/model/documents.ts';
 import { nameKeys } from '../../acme/model/names.ts';
 import { linesIn } from '../../audit/lines.ts';
-import { isUnknownCommand } from '../../results.ts';
 import { senderOf } from '../fleet.ts';
 import {
   ADMITTED,
@@ -160,7 +159,6 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
       if (input.kind === 'configure') policy = input.policy;
       if (input.kind === 'command' && input.command.kind === 'enroll') {
         const { command, request } = input;
-        if (isUnknownCommand(node, command)) return;
         const arrival = { arrived: syncs.now, arrivedMonoMs: monoMs };
         const wasWithdrawn = denialsIn(held, { command }).some(isWithdrawal);
         requests.set(request, { command, ...arrival, wasWithdrawn, policies: [policy] });

@@ -14,7 +14,6 @@ import { bodyOf } from '../../../check/response-body.ts';
 import { perWrite, type Reply } from '../../../check/writes.ts';
 import { lineageOf } from '../../../world/journal.ts';
 import type { RowChange } from '../../../world/ledger-view.ts';
-import { hasFeature } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { isBehind } from '../../operators/rights.ts';
 import { LISTED_MS, refusalBy, undoneField, withdraws } from './in-force.ts';
@@ -69,7 +68,7 @@ export function withdrawals(): Checker {
   const hostOf = (node: number): Host => (hosts[node] ??= new Host());
   const disks = on({
     start: (seen, world) =>
-      hasJournal(seen, world) ? begin(hostOf(seen.node), seen, world) : undefined,
+      world.options.journal === 1 ? begin(hostOf(seen.node), seen, world) : undefined,
     mark: ({ name, node }, world) => {
       if (name === 'a node started on a standby host') {
         hosts[node] = new Host();
@@ -79,7 +78,7 @@ export function withdrawals(): Checker {
       return name.startsWith('a held journal') ? judgeAll(hostOf(node), node, world) : undefined;
     },
     durable: (seen, world) => {
-      if (!hasJournal(seen, world)) return undefined;
+      if (world.options.journal === 0) return undefined;
       const host = hostOf(seen.node);
       host.acknowledge(world);
       host.latest = world.ledger.lastCommit;
@@ -99,7 +98,7 @@ export function withdrawals(): Checker {
   });
   const logins = perWrite((node, world) => ({
     reply: (reply) =>
-      hasJournal({ node }, world) ? judgeLogin(hostOf(node), node, reply, world) : undefined,
+      world.options.journal === 1 ? judgeLogin(hostOf(node), node, reply, world) : undefined,
   }));
   return {
     name: 'withdrawals',
@@ -116,10 +115,6 @@ export function withdrawals(): Checker {
       return holder && { reason: `n${holder.index} still holds a withdrawal` };
     },
   };
-}
-
-function hasJournal({ node }: { readonly node: number }, { options, nodes }: WorldView): boolean {
-  return options.journal === 1 && hasFeature(nodes[node]!, 'journal');
 }
 
 function begin(host: Host, { node, disk }: Observed<'start'>, world: WorldView) {

@@ -10,7 +10,6 @@ import type { Checker } from '../../../check/checker.ts';
 import { recordFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import { perWrite } from '../../../check/writes.ts';
-import { hasFeature } from '../../../world/release.ts';
 import { configuredId } from '../../acme/configured-id.ts';
 
 const INVARIANT = 'OCSP reports the status that a certificate has';
@@ -30,7 +29,7 @@ export function ocsp(): Checker {
   const written = new Map<string, number>();
   const lookups = new WeakMap<object, Lookup>();
   const hooks = perWrite((node, world) => {
-    let { disk, policy, release } = world.nodes[node]!;
+    let { disk, policy } = world.nodes[node]!;
     const isCompromised = (ca: string) => {
       return policy.issuers?.some(({ id, compromise }) => id === ca && compromise !== undefined);
     };
@@ -41,9 +40,7 @@ export function ocsp(): Checker {
         const [, ca, digits] = TARGET.exec(input.web.target) ?? [];
         const serial = digits?.toLowerCase();
         if (serial === undefined || !policy.cas.some(({ id }) => id === ca)) return;
-        const imported = hasFeature({ release }, 'certificate-import')
-          ? disk.get('revoked-serial', serial)
-          : undefined;
+        const imported = disk.get('revoked-serial', serial);
         const isListed = imported && revokingCas(imported).includes(configuredId(ca!));
         const stored = rank(isListed ? imported : disk.get('certificate', serial));
         lookups.set(input, { ca: ca!, serial, stored });
