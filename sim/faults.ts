@@ -2,6 +2,7 @@
 // up or when the simulation heals, whichever comes first. After healing, only the effects on disks
 // remain.
 
+import { PROTOCOL } from '../core/gossip/versions/protocol.ts';
 import type { Timer } from './lib/queue.ts';
 import type { PermanentFault } from './outage.ts';
 import { isJoiner } from './plan/members.ts';
@@ -94,6 +95,7 @@ export class Faults {
       else machine.clockTurned();
       if (!this.#world.isRetired(machine.index)) machine.mayRun = true;
       this.#endClone(machine);
+      this.#install(machine, PROTOCOL);
       const listPeers = (): void => machine.reload(machine.policy);
       if (machine.peerList === 'one') listPeers();
       this.#world.application.heal(machine, this.#world.options);
@@ -224,6 +226,10 @@ export class Faults {
         machine.id = source.id;
         return;
       }
+      case 'protocol':
+        this.#install(machine, PROTOCOL + (decision.newer ? 1 : -1));
+        this.#endLater(decision, () => this.#install(machine, PROTOCOL));
+        return;
       case 'reload':
         machine.reload(
           this.#world.application.reloaded(machine, decision.policy, this.#world.options),
@@ -259,6 +265,13 @@ export class Faults {
     }
     machine.onDeath = destroy;
     this.#crash({ ...decision, kind: 'crash', downUs: 0 }, faultName('destroy'));
+  }
+
+  /** Restarts the machine with a release that speaks this protocol, unless it has that one. */
+  #install(machine: Machine, protocol: number): void {
+    if (machine.protocol === protocol) return;
+    machine.crash('restart');
+    machine.protocol = protocol;
   }
 
   #restoreSecret(machine: Machine, backup: Backup): void {

@@ -59,6 +59,7 @@ const FAULTS: ReadonlySet<Decision['kind']> = new Set<Fault['kind']>([
   'empty',
   'damage',
   'clone',
+  'protocol',
   'partition',
   'link',
   'message',

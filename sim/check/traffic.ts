@@ -4,6 +4,7 @@
 // Invariant: it learns from inputs and effects only, except for the list of peers.
 
 import type { Gossip } from '../../core/gossip/gossip.ts';
+import { protocolOfRequest, protocolOfResponse } from '../../core/gossip/versions/protocol.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Context } from '../../core/runtime/context.ts';
@@ -26,6 +27,8 @@ export class PeerTraffic {
   failures = 0;
   /** A message of the peer was invalid, and no sync has succeeded since. */
   isRejected = false;
+  /** Its last sync message named this protocol, which is not ours. */
+  otherProtocol: number | undefined;
   /** Its last sync message was a complete delta without records, outside any transfer. */
   isExhausted = false;
 
@@ -103,13 +106,21 @@ export class Traffic {
   #receive(input: Input): void {
     if (input.kind === 'tick') this.#alarmMonoMs = Infinity;
     if (input.kind === 'loaded') this.#loads--;
+    this.#noteProtocol(input);
     if (input.kind !== 'sync-response' && input.kind !== 'unreachable') return;
     const link = this.to(input.kind === 'unreachable' ? input.peer : input.from);
     link.inFlight--;
-    if (input.kind === 'unreachable') link.failures++;
+    if (input.kind === 'unreachable' || link.otherProtocol !== undefined) link.failures++;
     else if (link.awaitedMonoMs !== undefined && input.requestMonoMs === link.awaitedMonoMs)
       this.answered = link;
     link.awaitedMonoMs = undefined;
+  }
+
+  #noteProtocol(input: Input): void {
+    const protocol = protocolIn(input);
+    if (protocol === undefined || !('from' in input)) return;
+    const isOurs = protocol === this.gossip.membership.announcements.own.protocol;
+    this.to(input.from as string).otherProtocol = isOurs ? undefined : protocol;
   }
 
   #follow(effect: Effect): void {
@@ -126,6 +137,12 @@ export class Traffic {
       this.answered = undefined;
     }
   }
+}
+
+/** The protocol that an input names, if it is a sync message. */
+export function protocolIn(input: Input): number | undefined {
+  if (input.kind === 'sync-request') return protocolOfRequest(input.ask);
+  return input.kind === 'sync-response' ? protocolOfResponse(input.page) : undefined;
 }
 
 /** A checker's view of one process in a cluster. */

@@ -27,6 +27,7 @@ import { merges } from './merges.ts';
 import { monotonicityStored } from './monotonicity-stored.ts';
 import { peerCalls } from './peer-calls.ts';
 import { pendingEffects } from './pending-effects.ts';
+import { protocols } from './protocols.ts';
 import { readiness } from './readiness.ts';
 import { succession } from './rebuilt-nodes.ts';
 import { recovery } from './recovery.ts';
@@ -82,6 +83,7 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   expiryVotes,
   succession,
   announcements,
+  protocols,
   hungDisk,
   reverseSyncs,
   readiness,

@@ -5,7 +5,7 @@
 // vector ahead of the disk.
 
 import { keyText } from '../../core/crdt/record.ts';
-import { originalVector, wantsInFull } from '../../core/gossip/sync/vector-codec.ts';
+import { originalVector } from '../../core/gossip/sync/vector-codec.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { pluralize } from '../../core/lib/time.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
@@ -117,7 +117,7 @@ export interface Ahead {
 }
 
 function effectAhead(effect: Effect, seen: Seen): Ahead | undefined {
-  if (effect.kind === 'reply') return replyAhead(effect.page as Members, seen);
+  if (effect.kind === 'reply') return pageAhead(effect.page, seen);
   if (effect.kind !== 'send-sync') return undefined;
   const ahead = vectorAhead((effect.ask as Members)['vector'], seen);
   return ahead ?? (effect.push === null ? undefined : pageAhead(effect.push, seen));
@@ -125,19 +125,11 @@ function effectAhead(effect: Effect, seen: Seen): Ahead | undefined {
 
 type Members = { readonly [member: string]: Json };
 
-/** A reply is either a delta, or nonce verdicts with an optional delta. */
-function replyAhead(reply: Members, seen: Seen): Ahead | undefined {
-  // Replies to polls are left to the checkers of their module.
-  if (reply['votes'] !== undefined) return undefined;
-  const page = reply['verdicts'] === undefined ? reply : reply['page'];
-  return page == null ? undefined : pageAhead(page, seen);
-}
-
 /** Checks a delta's records and, if it is the last of its sync, its vector. */
 function pageAhead(page: Json, seen: Seen): Ahead | undefined {
-  if (wantsInFull(page)) return undefined;
   const { disk, at, world } = seen;
-  const { records, complete } = page as Members;
+  // Other replies have no records. Those to polls are left to the checkers of their module.
+  const { records = [], complete = null } = page as Members;
   for (const entry of records as readonly Json[]) {
     const [kind, id, origin, seq, fields] = entry as [string, string, string, number, Members];
     const held = disk.get(kind, id) ?? lostTombstone(disk, world.schema, keyText({ kind, id }));

@@ -108,18 +108,21 @@ class Process implements Judge {
 
   #receive(input: Input): void {
     const traffic = this.#traffic;
-    if (input.kind === 'unreachable')
-      this.#failures.set(input.peer, (this.#failures.get(input.peer) ?? 0) + 1);
+    const peer = input.kind === 'unreachable' ? input.peer : 'from' in input && String(input.from);
+    const isRefused = !!peer && traffic.to(peer).otherProtocol !== undefined;
+    if (peer && (input.kind === 'unreachable' || (isRefused && input.kind === 'sync-response')))
+      this.#failures.set(peer, (this.#failures.get(peer) ?? 0) + 1);
     // A response that is of no use counts as a failure, and one that waits for a read may be such.
     else if (input.kind === 'sync-response')
       this.#failures.set(input.from, traffic.answered && traffic.isExact ? 0 : 1);
-    else if (input.kind === 'sync-request') this.#failures.set(input.from, traffic.isExact ? 0 : 1);
+    else if (input.kind === 'sync-request' && !isRefused)
+      this.#failures.set(input.from, traffic.isExact ? 0 : 1);
     if (input.kind === 'sync-request') {
       const link = traffic.to(input.from);
       this.#unpushed.delete(link.peer);
       this.#behind = [];
       const wasDown = traffic.isExact && !traffic.gossip.links.to(link.peer).isUp();
-      if (wasDown && !link.isRejected) this.#expectNow(link, 'called back');
+      if (wasDown && !link.isRejected && !isRefused) this.#expectNow(link, 'called back');
     } else if (input.kind === 'sync-response') {
       this.#scheduledMs = traffic.stopwatchMs;
       if (input.from === this.#source) this.#of(ITSELF).end('given up its stalled download');

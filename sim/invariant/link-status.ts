@@ -50,10 +50,12 @@ class Process implements Judge {
       : undefined;
   }
 
-  /** A peer is live when it calls, and not after a long silence. Only a live one can be blocked. */
+  /** A peer is live when it calls in our protocol, and not after a long silence. Only a live one can be blocked. */
   #contactError(peer: string, { input, now: { monoMs } }: Observed<'step'>): Mismatch {
     const { links } = this.#traffic.gossip;
     const isLive = links.live(monoMs).includes(peer);
+    if (this.#traffic.to(peer).otherProtocol !== undefined)
+      return difference('live', isLive, false);
     if ('from' in input) return difference('live', isLive, true);
     const heardMonoMs = Math.max(this.#heardMonoMs.get(peer) ?? -Infinity, this.#deferredMonoMs);
     const rounds = LIMITS.liveTurns * roundsPerRotation(this.#traffic, this.#options);

@@ -128,6 +128,16 @@ const KINDS: readonly Kind[] = [
     },
   },
   {
+    name: 'protocol',
+    rate: 'otherProtocolsPerHour',
+    each: 'node',
+    spares: (_, { nodes }) => nodes < 2,
+    make: (draw, atUs, node, options) => {
+      const newer = draw.chance(500_000);
+      return { kind: 'protocol', atUs, node, newer, forUs: lengthUs(draw, options) };
+    },
+  },
+  {
     name: 'reload',
     rate: 'reloadsPerHour',
     each: 'node',

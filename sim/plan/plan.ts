@@ -125,6 +125,13 @@ export interface CloneDecision extends On, Movable {
   readonly downUs: number;
 }
 
+/** The node restarts with a release that speaks another protocol, and after `forUs` with this one. */
+export interface ProtocolDecision extends On, Span, Movable {
+  readonly kind: 'protocol';
+  /** The protocol is the next one, and not the previous one. */
+  readonly newer: boolean;
+}
+
 /** What a firewall does with a call that it blocks. */
 export const FIREWALLS = ['none', 'drop', 'reject'] as const;
 export type Firewall = (typeof FIREWALLS)[number];
@@ -210,6 +217,7 @@ export type Fault =
   | EmptyDecision
   | DamageDecision
   | CloneDecision
+  | ProtocolDecision
   | PartitionDecision
   | LinkDecision
   | MessageDecision

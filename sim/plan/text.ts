@@ -28,6 +28,7 @@ const FAULT_NAMES: { readonly [kind: string]: string } = {
   disk: 'disk fault',
   empty: 'disk wipe',
   damage: 'lost record',
+  protocol: 'other protocol',
   link: 'bad link',
   message: 'message fault',
   stop: 'exit',
@@ -113,6 +114,8 @@ function detailsText(decision: Decision): string {
       return `down for ${durationText(decision.downUs)}`;
     case 'clone':
       return `of n${decision.source}, down for ${durationText(decision.downUs)}`;
+    case 'protocol':
+      return `${decision.newer ? 'newer' : 'older'} for ${durationText(decision.forUs)}`;
     case 'partition': {
       const sides = [nodesText(decision.from), nodesText(decision.to)];
       const { bothWays, firewall = 'none', forUs } = decision;

@@ -23,6 +23,7 @@ const SYMBOLS: { readonly [K in Kind]: string } = {
   empty: 'E',
   damage: 'd',
   clone: 'K',
+  protocol: 'V',
   reload: 'c',
   join: 'J',
   remove: 'Q',

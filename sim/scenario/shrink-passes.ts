@@ -187,6 +187,7 @@ function simplerOnes(decision: Decision): readonly Decision[] {
     case 'empty':
     case 'damage':
     case 'clone':
+    case 'protocol':
     case 'reload':
     case 'join':
     case 'return':

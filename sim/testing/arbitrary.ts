@@ -122,6 +122,7 @@ export function decisions(nodes: number, clients: number): fc.Arbitrary<Decision
     fc.record({ ...of('restore'), ...base, backupUs: TIME, downUs: TIME }),
     fc.record({ ...of('empty'), ...base, downUs: TIME }),
     fc.record({ ...of('clone'), ...base, source: node, downUs: TIME }),
+    fc.record({ ...of('protocol'), ...base, ...span, newer: fc.boolean() }),
     fc.record({
       ...of('partition'),
       ...span,

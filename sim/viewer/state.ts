@@ -52,6 +52,7 @@ export const BAND_COLOURS: { readonly [kind: string]: string } = {
   restore: 'disk',
   'disk wipe': 'disk',
   clone: 'disk',
+  'other protocol': 'cut',
   partition: 'cut',
   join: 'start',
   'bad link': 'link',

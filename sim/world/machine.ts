@@ -6,6 +6,7 @@ import type { Draft } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { OwnClock } from '../../core/gossip/clocks/peer-health.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
+import { PROTOCOL } from '../../core/gossip/versions/protocol.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { ownClock } from '../../core/runtime/clock-guard.ts';
@@ -93,6 +94,8 @@ export class Machine implements NodeView, Platform {
   /** The ID that it has unless it is a clone. */
   ownId: string;
   readonly formerIds = new Set<string>();
+  /** The protocol of the release that is installed. */
+  protocol: number = PROTOCOL;
   policy: Policy;
   peerList: PeerList = 'all';
   startedEmpty = true;
@@ -196,14 +199,15 @@ export class Machine implements NodeView, Platform {
   start(): void {
     assert(!this.isUp, 'a machine must not start a second process');
     const boot = ++this.boot;
-    const { id, disk, index } = this;
+    const { id, disk, index, protocol } = this;
     this.keys = keysAtStart(disk, this.keys);
     this.secret.inUse = this.secret.saved;
     this.peerList = 'all';
     this.startedEmpty = !disk.metadata.has(ESTABLISHED);
     this.journal = this.#openJournal();
     this.policy = this.inEffect(this.policy);
-    this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });
+    const atUs = this.#env.queue.nowUs;
+    this.#env.observe({ kind: 'start', atUs, node: index, boot, id, disk, protocol });
     this.node = this.#env.build.createNode(this, this.#env);
     this.#running = new Process(this.#env, this, this.node, (running) => {
       return this.#env.application.services(running, this, this.#env);

@@ -60,6 +60,7 @@ export type Observation =
       readonly kind: 'start';
       readonly boot: number;
       readonly id: string;
+      readonly protocol?: number;
       readonly disk: DiskView;
     })
   | (AtNode & {

@@ -54,6 +54,8 @@ export interface NodeView {
   readonly disk: DiskView;
   /** How many processes have started. */
   readonly boot: number;
+  /** The protocol that it speaks. */
+  readonly protocol?: number;
   readonly policy: Policy;
   readonly peerList?: PeerList;
   /** Its process started on a database that had never completed a sync. */

@@ -54,6 +54,39 @@ test('a node with an outdated secret is told that, and does not blame its peers'
   }
 });
 
+test('a peer with another protocol is reported with both, and with the node to upgrade', () => {
+  for (const [otherProtocol, older] of [
+    [0, 'that node'],
+    [4, 'that node'],
+    [6, 'this node'],
+  ] as const) {
+    const [finding, ...others] = findingsOf({
+      protocol: 5,
+      ...withPeer({ reachable: false, otherProtocol }),
+    });
+    assert.equal(
+      [finding!.code, finding!.subject, finding!.command, others],
+      ['node-unreachable', 'B', undefined, []],
+    );
+    assert.match(
+      finding!.details![0]!,
+      `speaks protocol ${otherProtocol} and this node protocol 5`,
+    );
+    assert.match(finding!.fix, `upgrade ${older}`);
+    assert.not.match(finding!.fix, 'remove');
+  }
+});
+
+test('a new node that refuses its peer is not told to stop waiting for the data', () => {
+  const waiting = { ready: false, awaitsData: true, missingPeers: [PEER_B.url] };
+  const commands = (peer: Partial<MemberStatus>) =>
+    healthOf({ ...NODE_A, ...waiting, ...withPeer(peer) }).problems.flatMap(
+      ({ command }) => command ?? [],
+    );
+  assert.equal(commands({ reachable: false }), ['akamu node stop-waiting']);
+  assert.equal(commands({ reachable: false, otherProtocol: 6 }), []);
+});
+
 const NO_STORE = { reader: undefined, slots: new Slots() };
 
 function clusterWith(calls: object): never {

@@ -2,7 +2,6 @@
 // The status is compared with the node's view of its peers, which the checkers of gossip judge.
 
 import { vectorOf } from '../../../core/crdt/replica.ts';
-import { PROTOCOL } from '../../../core/gossip/versions/protocol.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
 import { ANYTHING, SOME_TEXT } from '../../check/difference.ts';
 import { bodyOf } from '../../check/response-body.ts';
@@ -92,7 +91,7 @@ function status(answered: Answered): Expected {
       .sort()
       .map((id) => member(id, answered)),
     removed: [...removed].sort(),
-    protocol: PROTOCOL,
+    protocol: node.protocol,
   };
   return { result };
 }
@@ -104,7 +103,7 @@ function member(id: string, { node, step }: Answered): object {
   const ago = (monoMs?: number) => (monoMs === undefined ? null : step.now.monoMs - monoMs);
   const lag = (all: ReadonlyMap<string, number>, held: ReadonlyMap<string, number>): number =>
     [...all].reduce((sum, [each, seq]) => sum + Math.max(0, seq - (held.get(each) ?? 0)), 0);
-  const { seen } = link;
+  const { seen, otherProtocol } = link;
   const ours = vectorOf(replica);
   const isEqual = agrees && responseMonoMs !== undefined && link.isUp();
   return {
@@ -113,7 +112,8 @@ function member(id: string, { node, step }: Answered): object {
     status: 'member',
     version: ANYTHING,
     protocol: ANYTHING,
-    reachable: responseMonoMs === undefined ? null : link.canCall(),
+    ...(otherProtocol !== undefined && { otherProtocol }),
+    reachable: otherProtocol === undefined && responseMonoMs === undefined ? null : link.canCall(),
     blocked: ANYTHING,
     lastExchangeMs: ago(responseMonoMs),
     lastCallMs: ago(directResponseMonoMs),

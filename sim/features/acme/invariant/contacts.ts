@@ -4,7 +4,7 @@
 
 import { LIMITS } from '../../../../core/lib/limits.ts';
 import type { Observed } from '../../../check/checker.ts';
-import { REJECTIONS, RESENT } from '../../../check/traffic.ts';
+import { protocolIn, REJECTIONS, RESENT } from '../../../check/traffic.ts';
 import type { Options } from '../../../plan/options.ts';
 import type { NodeView } from '../../../world/world.ts';
 
@@ -24,6 +24,8 @@ export class Contacts {
   readonly #handledMonoMs = new Map<string, number>();
   /** The peers whose message may be waiting for a read. */
   readonly #deferred = new Set<string>();
+  /** The peers whose last sync message named another protocol. Their messages do not count. */
+  readonly #refused = new Set<string>();
   /** By peer, what the last sync sent to it will carry in its response. */
   readonly #requestMonoMs = new Map<string, number | undefined>();
   /** By peer, whether our last sync got a direct response. */
@@ -47,7 +49,7 @@ export class Contacts {
    * nothing, because a firewall may block one direction. Undefined if that is open.
    */
   isCallable(peer: string): boolean | undefined {
-    return this.#isCallable.get(peer);
+    return this.#refused.has(peer) ? undefined : this.#isCallable.get(peer);
   }
 
   /** `isLoading`: a read is pending after this step. */
@@ -56,7 +58,11 @@ export class Contacts {
     if (input.kind === 'tick') this.#live = this.#liveAt(now.monoMs);
     if ('from' in input && typeof input.from === 'string') {
       this.#deferred.add(input.from);
-      if (this.#peers.includes(input.from)) this.#arrivedMonoMs.set(input.from, now.monoMs);
+      const protocol = protocolIn(input);
+      if (protocol === this.#node.protocol) this.#refused.delete(input.from);
+      else if (protocol !== undefined) this.#refused.add(input.from);
+      if (this.#refused.has(input.from)) this.#arrivedMonoMs.delete(input.from);
+      else if (this.#peers.includes(input.from)) this.#arrivedMonoMs.set(input.from, now.monoMs);
     }
     // A forwarded request counts only if it gets as far as its route.
     if (input.kind === 'request' && input.via !== undefined) this.#deferred.add(input.via.from);
