@@ -137,16 +137,16 @@ test("a certificate's page leads to those with its key, for key compromise", asy
 
 test('a preview selects only what its search shows, and never everything by mistake', async () => {
   const node = await (await singleNode()).start();
-  const [valid, revoked] = [await create(node, 'a.test'), await create(node, 'b.test')];
+  const [valid, revoked] = [await create(node, 'lab1.test'), await create(node, 'lab2.test')];
   await akamu(node, 'revoke', revoked);
   const { open } = await consoleOf(node, 'administrator');
   for (const [query, serials] of Object.entries({
-    'name=.test': [valid],
-    'name=.test&state=valid': [valid],
-    'name=.test&state=revoked': [],
-    'name=.test&state=expired': [],
-    'name=.test&state=renewed': [],
-    'name=.test&address=192.0.2.1': [],
+    'name=lab': [valid],
+    'name=lab&state=valid': [valid],
+    'name=lab&state=revoked': [],
+    'name=lab&state=expired': [],
+    'name=lab&state=renewed': [],
+    'name=lab&address=192.0.2.1': [],
   }))
     assert.equal(selected(await open(`/revoke?${query}&reason=0`)), serials, query);
   for (const [query, error] of Object.entries({
