@@ -149,8 +149,11 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
   const applicant = { policy, ca, account: account.record, profile };
   // Without the email challenge, only a profile's pattern admits an address.
   const address = policy.mail ? undefined : identifiers.find(({ type }) => type === 'email');
-  const unlisted = application.for === 'manual' && address && patternError(applicant, address);
-  if (unlisted && !hasIdentities) return { problem: 'invalidProfile', ...unlisted };
+  if (application.for === 'manual' && address && !hasIdentities) {
+    const detail = `the profile "${profile}" is for S/MIME, which is not enabled`;
+    const fix = 'configure [email_challenge], or add a "cn:" pattern to allowed_identifiers';
+    return { problem: 'invalidProfile', ...(patternError(applicant, address) ?? { detail, fix }) };
+  }
   const denial = (hasIdentities ? identityDenial : nameDenial)(applicant, identifiers);
   if (denial !== undefined) return denial;
   const imposed = imposedProfile(policy, account.record, account.eabKey, profile);

@@ -28,6 +28,10 @@ allowed_identifiers = ['cn:.*', 'email:.*@a\.test', 'upn:.*@a\.test', 'uri:tag:.
 description = "People who usually log in"
 eku = ["client_auth"]
 allowed_identifiers = ['email:.+@a\.test']
+[profiles.providers.local.profiles.smime]
+description = "S/MIME"
+eku = ["email_protection"]
+allowed_identifiers = ['email:.+@a\.test']
 [profiles.providers.local.profiles.database]
 description = "Imported users"
 eku = ["client_auth"]
@@ -165,6 +169,10 @@ test('a mistake in a name is refused with its fix', () =>
     assert.match(await refusal('create', 'Jane Doe', ...EC), /profile with a "cn:" pattern/);
     assert.match(await refusal('create', 'j.doe', ...vpn), /--common-name/);
     assert.match(await refusal('create', 'j@b.test', ...vpn), /not allow the email address/);
+    assert.match(
+      await refusal('create', 'j@a.test', '--profile', 'smime', ...EC),
+      /"smime" is for S\/MIME.*\[email_challenge\].*"cn:" pattern/,
+    );
     assert.match(await refusal('create', 'https://a.test', ...vpn), /put URI: in front/);
     assert.match(await refusal('create', 'Jane\u202eDoe', ...vpn), /has U\+202E/);
     assert.match(
