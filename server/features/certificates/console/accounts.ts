@@ -1,7 +1,5 @@
 // The ACME account list and detail pages. Invariant: client-supplied contacts are escaped.
 
-import { workloadAccountId } from '../../../../core/features/acme/records/enrolled.ts';
-import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import type { Page } from '../../../api/find.ts';
 import { type Choice, copyable, filterForm, renderDialog } from '../../../console/controls.ts';
 import { badge, capitalized, dateTime, day, mono, number } from '../../../console/format.ts';
@@ -10,6 +8,7 @@ import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
 import { type Column, renderDetails, renderResults } from '../../../console/tables.ts';
 import type { AccountDetails, AccountItem } from '../queries/accounts.ts';
+import { accountsIn } from '../queries/devices.ts';
 import { contactText } from '../queries/requesters.ts';
 import { ACCOUNT_STATES } from '../queries/states.ts';
 import { clientRows, eabKeyRow } from './requester.ts';
@@ -65,9 +64,7 @@ export function accountPage(account: AccountDetails, viewer: Viewer): Html {
   const canDeactivate =
     state === 'valid' && may(viewer, 'POST /admin/accounts/{account}/deactivate');
   const { person } = account;
-  const ids = person?.profiles.map((profile) =>
-    workloadAccountId({ sha256 }, { ...person, profile }),
-  );
+  const ids = person && accountsIn(person.profiles, person);
   const actions = html`${holderDialog(viewer, id, ids)} ${canDeactivate ? deactivation(own, account) : undefined}`;
   return html`${heading(contactText(contact) || `Account ${id}`, { parent: ['/accounts', 'Accounts'], actions })}
 ${renderDetails([

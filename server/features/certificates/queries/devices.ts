@@ -6,6 +6,7 @@ import { isGrantInForce } from '../../../../core/features/acme/accounts/grant.ts
 import {
   enrollmentOf,
   NO_KEY,
+  type Workload,
   workloadAccountId,
   workloadOf,
 } from '../../../../core/features/acme/records/enrolled.ts';
@@ -48,9 +49,11 @@ export async function findHolder(
 /** The accounts that the subject of a token or a login has, or would get, in its issuer's sections. */
 export function subjectAccounts(config: Config, certificate: StoredRecord) {
   const workload = workloadOf(certificate);
-  if (workload === undefined) return {};
-  const accountIn = (profile: string) => workloadAccountId({ sha256 }, { ...workload, profile });
-  return { accounts: profilesOf(config, workload.issuer).map(accountIn) };
+  return workload && { accounts: accountsIn(profilesOf(config, workload.issuer), workload) };
+}
+
+export function accountsIn(profiles: readonly string[], subject: Workload): string[] {
+  return profiles.map((profile) => workloadAccountId({ sha256 }, { ...subject, profile }));
 }
 
 function profilesOf({ tokens }: Config, issuer: string): string[] {
