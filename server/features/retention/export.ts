@@ -17,8 +17,9 @@ import { withProgress } from '../../cli/progress.ts';
 import { fetchPages, formatTimestamp } from '../../cli/search-results.ts';
 import { findServer, report, warn } from '../../cli/server-command.ts';
 import { CUT_OFF_HEADER } from '../../http/health.ts';
+import { isIssuedBy, type Query } from '../certificates/api/parameters.ts';
 import { queryOf } from '../certificates/cli/certificates.ts';
-import { checkFilters, fetchFirst, isIssuedBy, type Query } from '../certificates/cli/filters.ts';
+import { checkFilters, fetchFirst } from '../certificates/cli/filters.ts';
 
 export async function exportToFile(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'FILE')!;

@@ -16,15 +16,10 @@ import {
   inParallel,
 } from '../../cli/admin-client.ts';
 import { fetchFound } from '../../cli/search-results.ts';
+import { isIssuedBy, type Query } from '../certificates/api/parameters.ts';
 import type { LostPeriod } from '../certificates/api/schemas/certificates.ts';
-import { fetchLive } from '../certificates/cli/certificates.ts';
-import {
-  AS_SHARED_NAME,
-  exactNameOption,
-  isIssuedBy,
-  type Query,
-} from '../certificates/cli/filters.ts';
 import type { CertificateItem } from '../certificates/queries/certificates.ts';
+import { AS_SHARED_NAME, exactNameOption } from '../certificates/queries/names.ts';
 import { revokeKeyCommand } from '../certificates/queries/same-key.ts';
 
 export interface Warning extends Explanation {
@@ -113,6 +108,14 @@ export async function nameWarnings(api: AdminApi, query: Query, items: readonly 
   return [...missed, ...(await missedBy({ exactName }, 'with this name', advice))];
 }
 
+/** The matches that are neither revoked nor expired. Some clients still accept an untrusted one. */
+async function fetchLive(api: AdminApi, query: Query, limit: number) {
+  const inState = (state: 'valid' | 'untrusted') =>
+    fetchFound(api, 'GET /admin/certs', { ...query, state }, limit);
+  const [valid, untrusted] = await Promise.all([inState('valid'), inState('untrusted')]);
+  return { items: [...valid.items, ...untrusted.items], next: valid.next ?? untrusted.next };
+}
+
 export function missedWarnings(
   missed: readonly CertificateItem[],
   description: string,
@@ -189,11 +192,17 @@ export async function sameKeyWarnings(
     if (!(error instanceof AdminFailure)) throw error;
     return [withContext('cannot list the other certificates with a compromised key', error)];
   }
+  return sharedKeyWarnings(others);
+}
+
+/** `others` are valid certificates that have a compromised key. */
+export function sharedKeyWarnings(others: readonly CertificateItem[], isCapped = false): Warning[] {
   return keyFilters(others).map((key) => {
     const missed = others.filter((each) => key.includes(each.key));
     const [keys, these] = key.includes(',') ? ['keys are', 'these keys'] : ['key is', 'this key'];
+    const count = `${isCapped ? 'over ' : ''}${pluralize(missed.length, 'valid certificate')}`;
     return {
-      problem: `the compromised ${keys} also in ${pluralize(missed.length, 'valid certificate')}`,
+      problem: `the compromised ${keys} also in ${count}`,
       fix: `revoke all certificates with ${these}`,
       command: revokeKeyCommand(key),
       search: { key },

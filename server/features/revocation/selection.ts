@@ -7,8 +7,8 @@ import { pluralize } from '../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { type AdminApi, AdminFailure, callRoute, requireAllowed } from '../../cli/admin-client.ts';
 import { fetchFound, fetchPages } from '../../cli/search-results.ts';
+import type { Query } from '../certificates/api/parameters.ts';
 import type { LostPeriod } from '../certificates/api/schemas/certificates.ts';
-import type { Query } from '../certificates/cli/filters.ts';
 import type { CertificateItem } from '../certificates/queries/certificates.ts';
 import { type Action, MAX_REVOKED } from './actions.ts';
 import {

@@ -14,12 +14,12 @@ import { showCertificate } from '../queries/certificates.ts';
 import { addressFilter } from '../queries/clients.ts';
 import { findHolder, subjectAccounts } from '../queries/devices.ts';
 import { SharedHitCache } from '../queries/hit-cache.ts';
+import { refuseBareTypes } from '../queries/names.ts';
 import { withRequester } from '../queries/requesters.ts';
 import { findSameHolder } from '../queries/same-holder.ts';
 import { findSameKey } from '../queries/same-key.ts';
 import { LIST_OPTIONS, listCertificates } from './certificate-list.ts';
 import { withCoverageGaps } from './coverage-gaps.ts';
-import { refuseBlankNames } from './name-filters.ts';
 import { CERTIFICATE_QUERY } from './parameters.ts';
 import { CERTIFICATE_DETAILS, CERTIFICATE_LIST, SAME_HOLDER } from './schemas/certificates.ts';
 
@@ -50,7 +50,7 @@ export const CERTIFICATE_ROUTES = [
       if (query.progress !== undefined && query.recall === undefined) {
         throw badField('progress', 'needs "recall"', 'add the name of a recall');
       }
-      refuseBlankNames(query);
+      refuseBareTypes(query);
       if (query.nearMisses && (query.exactName === undefined || query.name !== undefined)) {
         const fix = 'send "exactName" without "name"';
         throw badField('nearMisses', 'applies only to "exactName"', fix);

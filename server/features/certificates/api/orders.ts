@@ -3,9 +3,9 @@
 import { route } from '../../../api/route.ts';
 import { found, PAGING, parsePaging } from '../../../api/search.ts';
 import { addressFilter } from '../queries/clients.ts';
+import { refuseBareTypes } from '../queries/names.ts';
 import { findOrders, showOrder } from '../queries/orders.ts';
 import { withRequester, withRequesters } from '../queries/requesters.ts';
-import { refuseBlankNames } from './name-filters.ts';
 import { ORDER_QUERY } from './parameters.ts';
 import { ORDER_DETAILS, ORDER_PAGE } from './schemas/orders.ts';
 
@@ -24,7 +24,7 @@ export const ORDER_ROUTES = [
     returns: ORDER_PAGE,
     query: { ...ORDER_QUERY, ...PAGING },
     run: async ({ query, server }) => {
-      refuseBlankNames(query);
+      refuseBareTypes(query);
       const search = { ...query, ...addressFilter(query), ...parsePaging(query) };
       const lookup = findOrders(server.reader, search, Date.now()).then(async ({ items, next }) => {
         return { items: await withRequesters(server.reader, items), next };

@@ -2,6 +2,8 @@
 // Invariant: every command loads this file, so it imports only small tables.
 
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
+import { isWithin } from '../../../../core/lib/role.ts';
+import type { Api } from '../../../api/route.ts';
 import { optionalFlag, optionalText } from '../../../api/shape.ts';
 import {
   ACCOUNT_STATES,
@@ -12,6 +14,8 @@ import {
   RECALL_PROGRESS,
   RENEWAL_STATES,
 } from '../queries/states.ts';
+
+export type Query = Api['GET /admin/certs']['input'];
 
 const NAME = {
   value: 'NAME',
@@ -194,6 +198,11 @@ export const EAB_KEY_BODY = {
     { value: 'NAME', doc: 'Impose this profile on all orders of its accounts.' },
   ),
 } as const;
+
+/** Whether an issuer passes the filter --ca, which names a CA or one of its keys. */
+export function isIssuedBy(ca: string | undefined, issuer: string): boolean {
+  return ca === undefined || ca === issuer || isWithin([ca], issuer);
+}
 
 function stateFilter<State extends string>(choices: readonly State[], example: State, doc: string) {
   const option = { value: 'STATE', doc: `Filter by state: ${choices.join(', ')}.` };

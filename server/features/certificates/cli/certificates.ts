@@ -6,13 +6,7 @@ import { SERVER } from '../../../../core/features/acme/records/server-account.ts
 import { SERIAL_DIGITS, serialDigits, serialOf, shortSerial } from '../../../../core/lib/serial.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { formatDate, formatSecond, printable, quote, shellWord } from '../../../../io/printable.ts';
-import type { Api } from '../../../api/route.ts';
-import {
-  type AdminApi,
-  AdminFailure,
-  type AdminServer,
-  callRoute,
-} from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
   type OptionValues,
@@ -35,14 +29,13 @@ import {
 } from '../../../cli/search-results.ts';
 import { findServer, note, show } from '../../../cli/server-command.ts';
 import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
-import { isBlankName } from '../api/name-filters.ts';
-import { CERTIFICATE_QUERY } from '../api/parameters.ts';
+import { CERTIFICATE_QUERY, type Query } from '../api/parameters.ts';
 import { enrollmentText } from '../enrollment-text.ts';
 import type { CertificateDetails, CertificateItem } from '../queries/certificates.ts';
 import { findName } from '../queries/exact-name.ts';
-import { shownNames } from '../queries/names.ts';
+import { exactNameOption, shownNames } from '../queries/names.ts';
 import { revocationText } from '../recall-text.ts';
-import { exactNameOption, type Query, warnAboutFilters } from './filters.ts';
+import { warnAboutFilters } from './filters.ts';
 import { certificateNamedBy, fetchCertificate, mayMeanFile, serialFrom } from './serial.ts';
 
 export const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
@@ -127,16 +120,8 @@ async function latestFor(server: AdminServer, name: string, context: Context) {
   return exact ?? search({ name }, `--name ${shellWord(printable(name))}`);
 }
 
-/** The matches that are neither revoked nor expired. Some clients still accept an untrusted one. */
-export async function fetchLive(api: AdminApi, query: Query, limit: number) {
-  const inState = (state: 'valid' | 'untrusted') =>
-    fetchFound(api, 'GET /admin/certs', { ...query, state }, limit);
-  const [valid, untrusted] = await Promise.all([inState('valid'), inState('untrusted')]);
-  return { items: [...valid.items, ...untrusted.items], next: valid.next ?? untrusted.next };
-}
-
 /** The query for these options. */
-export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] {
+export function queryOf(values: OptionValues): Query {
   const within = daysOption(values, 'within', { min: 0, max: 99_999 });
   const [afterMs, beforeMs] = ['expires-after', 'expires-before'].map((name) =>
     timeOption(values, name),
@@ -157,11 +142,8 @@ export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] 
       command: 'akamu recall list',
     });
   }
-  const names = ['name', 'exact-name'].filter((option) => values.has(option));
-  if (names.length > 1) throw new UsageError('give either --name or --exact-name, not both');
-  if (names.some((option) => isBlankName(textOption(values, option)))) {
-    throw new UsageError({ problem: `--${names[0]} is blank`, fix: 'give it a value' });
-  }
+  if (values.has('name') && values.has('exact-name'))
+    throw new UsageError('give either --name or --exact-name, not both');
   const nowMs = Date.now();
   const at = (ms: number): string => new Date(ms).toISOString();
   return {

@@ -2,18 +2,15 @@
 // Invariant: a CA that was removed from the config can still be searched.
 
 import type { Explanation } from '../../../../core/lib/explanation.ts';
-import { isWithin } from '../../../../core/lib/role.ts';
-import { printable, quote, shellOption } from '../../../../io/printable.ts';
-import type { Api } from '../../../api/route.ts';
+import { printable, quote } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
 import { type Context, UsageError } from '../../../cli/command.ts';
 import { routeOptions } from '../../../cli/route-options.ts';
 import { fetchPages } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
-import { CERTIFICATE_QUERY } from '../api/parameters.ts';
+import { CERTIFICATE_QUERY, type Query } from '../api/parameters.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
-
-export type Query = Api['GET /admin/certs']['input'];
+import { AS_SHARED_NAME, exactNameOption } from '../queries/names.ts';
 
 const TEXT_FILTERS = [
   'name',
@@ -84,20 +81,6 @@ export async function fetchFirst(
     if (items.length > 0) return items[0];
   }
   return undefined;
-}
-
-/** Whether an issuer passes the filter --ca, which names a CA or one of its keys. */
-export function isIssuedBy(ca: string | undefined, issuer: string): boolean {
-  return ca === undefined || ca === issuer || isWithin([ca], issuer);
-}
-
-/** How a subject can have a name that is not its holder's. */
-export const AS_SHARED_NAME =
-  "as an LDAP container (such as CN=Users) or a server's or CA's contact email";
-
-/** The option with its value, to paste into a shell. */
-export function exactNameOption(name: string): string {
-  return shellOption('exact-name', printable(name));
 }
 
 /** Undefined if a stored certificate has this name, even a revoked or an expired one. */

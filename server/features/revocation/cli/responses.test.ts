@@ -181,6 +181,14 @@ testCases(test, DEFAULTS, {
     { 'POST /revoke': REVOKED, 'GET /certs/0a': BUG },
     { code: 1, has: /a bug/ },
   ],
+  'the certificates with the same key come from the response, without a search': [
+    'revoke 0a',
+    {
+      'POST /revoke': { ...REVOKED, sameKey: { items: [{ ...ITEM, key: 'k' }], isCapped: true } },
+      'GET /certs/0a': BUG,
+    },
+    { has: /key is also in over 1 valid certificate.*cert revoke --key k / },
+  ],
   'a shared name is pointed out': [
     'revoke 0a',
     { 'GET /certs/0a/same-holder': { items: [], sharedName: 'ann' } },

@@ -7,8 +7,8 @@ import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-cl
 import type { Context } from '../../../cli/command.ts';
 import { formatTimestamp } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
-import { exactNameOption } from '../../certificates/cli/filters.ts';
 import { accessLines } from '../../certificates/enrollment-text.ts';
+import { exactNameOption } from '../../certificates/queries/names.ts';
 import type { SameHolder } from '../../certificates/queries/same-holder.ts';
 
 export async function fetchSameHolder(

@@ -49,7 +49,7 @@ test("the preview marks Akamu's own certificates", () => {
 test('a blank filter or a second name is refused', async () => {
   for (const command of COMMANDS) {
     for (const option of ['--name', '--exact-name']) {
-      for (const blank of ['', ' \t', '\u200b', '\u3164', 'CN=" "']) {
+      for (const blank of ['', ' \t', '\u200b', '\u3164']) {
         assert.is((await akamu(`${command} ${option}`, blank)).code, 2);
       }
       assert.is((await akamu(`${command} --exact-name ann.test ${option}`, 'jo')).code, 2);
@@ -58,6 +58,17 @@ test('a blank filter or a second name is refused', async () => {
   }
   for (const path of ['certs?exactName=', 'certs?name=%20', 'orders?exactName=']) {
     assert.match(await (await member.admin(`/admin/${path}`)).text(), 'is blank');
+  }
+});
+
+test('a type without a name is refused', async () => {
+  for (const bare of ['dns:', 'DNS: ', 'email:\u200b', 'CN=" "']) {
+    for (const line of ['cert revoke --yes --name', 'recall start --yes --exact-name']) {
+      const { code, err } = await akamu(line, bare);
+      assert.equal([code, err.includes('has a type but no name')], [1, true], err);
+    }
+    const response = await member.admin(`/admin/orders?name=${encodeURIComponent(bare)}`);
+    assert.match(await response.text(), 'has a type but no name');
   }
 });
 

@@ -17,7 +17,8 @@ import {
 } from '../../../cli/command.ts';
 import { fetchPages, table } from '../../../cli/search-results.ts';
 import { confirm, findServer, note, report } from '../../../cli/server-command.ts';
-import { checkFilters, isIssuedBy } from '../../certificates/cli/filters.ts';
+import { isIssuedBy } from '../../certificates/api/parameters.ts';
+import { checkFilters } from '../../certificates/cli/filters.ts';
 import { lineProblem } from './contract.ts';
 import type { CoverageItem, IndexLineItem } from './schemas.ts';
 
