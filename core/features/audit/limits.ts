@@ -2,11 +2,8 @@
 
 export const AUDIT_LIMITS = {
   /** Pages per chain, and the approximate characters per page, which each new line resends. */
-  auditSmallPages: 80_000,
-  auditSmallPageLength: 1_500,
-  /** The same while a member lacks `small-audit-pages`. */
-  auditPages: 8_192,
-  auditPageLength: 6_000,
+  auditPages: 80_000,
+  auditPageLength: 1_500,
   /** Characters per line. */
   auditLineLength: 4_000,
   /** Lines of one chain that wait for the node to become ready. More are appended at once. */

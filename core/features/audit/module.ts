@@ -26,7 +26,6 @@ export const auditLog = defineModule<AuditApp>()({
 });
 
 function append(tx: Transaction, { chain, lines, told }: AuditCommand) {
-  // Released versions would reject the page, and with it everything after it.
   if (lines.some((text) => text.length > AUDIT_LIMITS.auditLineLength)) {
     return refusal('too_large', 'an audit log entry is too long', 'shorten the entry');
   }

@@ -5,12 +5,7 @@ import { AdminFailure, type AdminServer, callRoute } from '../../cli/admin-clien
 import type { ChainPart } from './queries.ts';
 
 export async function listChains(server: AdminServer) {
-  const { chains, headless = [] } = await callRoute(
-    server,
-    'GET /admin/audit/chains',
-    {},
-    'chains',
-  );
+  const { chains, headless } = await callRoute(server, 'GET /admin/audit/chains', {}, 'chains');
   return { chains: chains.map(({ node }) => node), headless };
 }
 

@@ -13,6 +13,7 @@ import {
   pageIds,
   parentChain,
   readAuditPage,
+  SHORT_RING_PAGES,
 } from '../../../core/features/audit/page.ts';
 import type { AuditChain } from '../../../core/lib/event.ts';
 import { reasonName } from '../../../core/lib/revocation-reason.ts';
@@ -282,9 +283,9 @@ function isBeyond(position: Position, atMs: number, id: string): boolean {
 
 /** The first page that the ring has not overwritten, by binary search. */
 async function oldestPage(reader: Reader, { node, page: { page: end } }: Head): Promise<number> {
-  let low = Math.max(0, end - AUDIT_LIMITS.auditSmallPages);
-  let high = end - AUDIT_LIMITS.auditPages;
-  // Try the lowest first: it is the answer unless the ring of large pages has wrapped around.
+  let low = Math.max(0, end - AUDIT_LIMITS.auditPages);
+  let high = end - SHORT_RING_PAGES;
+  // Try the lowest first: it is the answer unless the short ring has wrapped around.
   for (let middle = low; low < high; middle = Math.floor((low + high) / 2)) {
     const [page] = await loadPages(reader, node, middle, middle + 1);
     if (page === 'overwritten') low = middle + 1;

@@ -30,7 +30,7 @@ const HEAD = s.object('AuditChainHead', 'The end of a hash chain.', {
 
 export const AUDIT_CHAINS = s.object('AuditChains', 'All hash chains of the audit log.', {
   chains: s.list(HEAD, 'Up to two chains per node, and their forks.'),
-  headless: s.addedLater(s.texts('Damaged chains: they have pages, but the last one is missing.')),
+  headless: s.texts('Damaged chains: they have pages, but the last one is missing.'),
 });
 
 const POSITION = s.object<AuditPosition>('AuditPosition', 'A position in a hash chain.', {

@@ -2,8 +2,12 @@
 // Invariant: a chain passes only if it has every page that the ring has not overwritten, and each
 // page follows the one before it, or a line that a fork has kept (core/features/audit/forks.ts).
 
-import { AUDIT_LIMITS } from '../../../core/features/audit/limits.ts';
-import { isFork, lineHash, parentChain } from '../../../core/features/audit/page.ts';
+import {
+  isFork,
+  lineHash,
+  parentChain,
+  SHORT_RING_PAGES,
+} from '../../../core/features/audit/page.ts';
 import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import type { Progress } from '../../../io/progress.ts';
 import type { ChainPart } from './queries.ts';
@@ -56,7 +60,7 @@ async function verifyChain(node: string, parts: Parts, forkHashes: Set<string>):
   }
   const { page = 0, first = 1, oldest = Infinity } = start ?? {};
   // No ring is shorter than this, whatever the server says.
-  const mayStartAt = Math.min(oldest, next - 1 - AUDIT_LIMITS.auditPages);
+  const mayStartAt = Math.min(oldest, next - 1 - SHORT_RING_PAGES);
   const isComplete = page === 0 ? first === 1 || isFork(node) : page <= mayStartAt;
   if (!isComplete) faults.unshift(`lines before ${first} are missing`);
   return { node, first, last, hash, faults };
