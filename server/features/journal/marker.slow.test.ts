@@ -1,34 +1,49 @@
-// A node of release 0.5 that is upgraded in the middle of a loss, and rolled back and forth.
+// The files of a node of release 0.5, whose marker remembers what a restore has undone.
+//
+// testdata/marker-0.5.tgz was recorded with the programs that tools/rig/release-build.ts builds. It has
+// the node's database, CA folder and last backup at two moments:
+// * `loss`: 0.5 issued `stored`, created the administrators root and former, and made the backup. Then it
+//   issued `listed` and `unlisted`, revoked `listed` (superseded), served a CRL, revoked `stored`
+//   (keyCompromise) and `unlisted`, created jane, and deleted former. It restored the backup, and ran once.
+// * `rollback`: after that, 0.10 revoked `unlisted`, accepted the loss and made a new backup. Then 0.5 ran
+//   again, and created and revoked the EAB key lab.
 
+import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../io/pki/x509/crl-reader.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import { journalFileOf } from '../../../tools/database/journal-file.ts';
 import { AkamuProcess } from '../../../tools/rig/akamu-process.ts';
-import { installRelease } from '../../../tools/rig/release-build.ts';
-import { releaseNamed } from '../../../tools/rig/releases.ts';
+import { ShiftedClock } from '../../../tools/rig/shifted-clock.ts';
 
-const root = tempDir();
-const validation = { dnsAddress: '127.0.0.1:1', httpPort: 1, tlsAlpnPort: 1 };
-const OLD = {
-  directory: join(root, 'node'),
-  validation,
-  program: await installRelease(releaseNamed('0.5'), root),
-  tls: false,
-} as const;
+const FIXTURE = fileURLToPath(
+  new URL('../../../../server/features/journal/testdata/marker-0.5.tgz', import.meta.url),
+);
+/** The node's clock starts just after the recording, so that the certificates never expire. */
+const START_MS = Date.parse('2027-01-09T18:12:00Z');
+
+let root: string;
 let node: AkamuProcess;
-let issued = 0;
 
 const akamu = (line: string) => node.command(...line.split(' '));
 
-async function issue(): Promise<string> {
-  const file = join(root, `${++issued}.crt`);
-  await akamu(`cert create a.example.com --out ${file}`);
-  return new X509Certificate(readFileSync(file)).serialNumber.toLowerCase();
+/** Leaves the node stopped. */
+async function unpack(moment: 'loss' | 'rollback'): Promise<void> {
+  root = tempDir();
+  execFileSync('tar', ['-xzf', FIXTURE, '-C', root, '--strip-components=1', moment]);
+  const clock = new ShiftedClock(root);
+  await clock.skip(START_MS - Date.now());
+  const validation = { dnsAddress: '127.0.0.1:1', httpPort: 1, tlsAlpnPort: 1 };
+  const directory = join(root, 'node');
+  node = await AkamuProcess.create({ directory, validation, clock, tls: false });
+}
+
+function serialOf(name: string): string {
+  return new X509Certificate(readFileSync(join(root, `${name}.crt`))).serialNumber.toLowerCase();
 }
 
 async function crl(): Promise<Record<string, number>> {
@@ -41,33 +56,15 @@ function markerFiles(): string[][] {
   return names.map((name) => [name, readFileSync(join(node.caDirectory, name), 'latin1')]);
 }
 
-test.after(() => node.kill());
+test.after.each(() => node.kill());
 
 test('what the marker reported is repaired or stays reported, and its files stay', async () => {
-  node = await AkamuProcess.create(OLD);
-  await node.start();
-  const stored = await issue();
-  for (const name of ['root', 'former'])
-    await akamu(`operator create ${name} --role administrator`);
-  await akamu(`backup ${root}/backup`);
-  const [listed, unlisted] = [await issue(), await issue()];
-  await akamu(`revoke ${listed} --reason superseded`);
-  await crl();
-  await akamu(`revoke ${stored} --reason keyCompromise`);
-  await akamu(`revoke ${unlisted}`);
-  await akamu('operator create jane --role auditor');
-  await akamu('operator delete former');
-  await node.stop();
-  await akamu(`restore ${root}/backup --force`);
-  await node.start();
-  assert.match(await akamu('status --json'), 'data-loss');
-  await node.stop();
+  await unpack('loss');
+  const unlisted = serialOf('unlisted');
   const files = markerFiles();
-
-  node.upgrade();
   for (let starts = 0; starts < 2; starts++) {
     await node.start();
-    assert.equal(await crl(), { [stored]: 1, [listed!]: 4 });
+    assert.equal(await crl(), { [serialOf('stored')]: 1, [serialOf('listed')]: 4 });
     assert.match(await akamu('operator list'), /former +administrator +disabled/);
     const { missing } = JSON.parse(
       (await akamu('node accept-loss --dry-run --json')).split('would')[0]!,
@@ -76,10 +73,9 @@ test('what the marker reported is repaired or stays reported, and its files stay
     await node.stop();
   }
   await node.start();
-  await akamu(`revoke ${root}/3.crt`);
-  assert.not.match(await akamu('node accept-loss --yes'), unlisted!);
+  await akamu(`revoke ${root}/unlisted.crt`);
+  assert.not.match(await akamu('node accept-loss --yes'), unlisted);
   await node.stop();
-  rmSync(`${node.databaseFile}.before-restore`);
   await akamu(`restore ${root}/backup --force`);
   await node.start();
   assert.is(Object.keys(await crl()).length, 3);
@@ -87,31 +83,18 @@ test('what the marker reported is repaired or stays reported, and its files stay
   assert.equal(markerFiles(), files);
 });
 
-test('what an earlier release has withdrawn after a rollback is journaled at the next upgrade', async () => {
-  await akamu('node accept-loss --yes');
-  await akamu(`backup ${root}/backup --force`);
-  await node.stop();
-  node = await AkamuProcess.create(OLD);
+test('a withdrawal that 0.5 made after the journal was written is journaled', async () => {
+  await unpack('rollback');
+  const isJournaled = async () =>
+    (await akamu(`restore ${root}/backup --dry-run`)).includes('reapply revoked EAB key: lab');
+  assert.not(await isJournaled(), 'the recorded journal must be missing it');
   await node.start();
-  await akamu('eab create --kid lab');
-  await akamu('eab revoke lab');
-  await node.stop();
-  node.upgrade();
-  await node.start();
-  const plan = () => akamu(`restore ${root}/backup --dry-run`);
-  await node.until('journal it', async () =>
-    (await plan()).includes('reapply revoked EAB key: lab'),
-  );
+  await node.until('journal it', isJournaled);
   assert.not.match(await akamu('status --json'), /data-loss|journal-replaced/);
 });
 
 test('a node that joins with an empty database holds what a marker reports', async () => {
-  await node.stop();
-  // Only the first marker has a saved CRL, which names the issuer of one revocation.
-  const names = markerFiles().map(([name]) => name!);
-  const [first] = names.find((name) => name.endsWith('.crl'))!.split('.');
-  for (const name of names) if (!name.startsWith(first!)) rmSync(join(node.caDirectory, name));
-  rmSync(journalFileOf(node));
+  await unpack('loss');
   rmSync(node.databaseFile);
   node.setGossip({ peers: ['http://127.0.0.1:1'], interval_secs: 1 });
   await node.start(`${node.adminUrl}/healthz`);

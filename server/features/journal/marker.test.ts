@@ -1,4 +1,4 @@
-// The marker that release 0.5 has left. marker.slow.test.ts runs that release.
+// The marker that release 0.5 has left. marker.slow.test.ts has that release's own files.
 
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -3,6 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { until } from '../../../tools/rig/until.ts';
 import { crlOf, issue, onHost, post, problems, revoke } from './testing/host.ts';
 
 test(
@@ -41,6 +42,34 @@ test(
     host.restore();
     writeFileSync(host.journal, journal);
     assert.equal(await problems(await start('a')), []);
+  }),
+);
+
+test(
+  'one that missed a run of a release without a journal catches up',
+  onHost(async (start, host) => {
+    const first = await start('a');
+    const serial = await issue(first);
+    await first.close();
+    await host.backUp();
+    const journal = readFileSync(host.journal);
+    const second = await start('a');
+    await revoke(second, serial);
+    await second.close();
+    // Such a release changes neither the journal nor the database's stamps.
+    writeFileSync(host.journal, journal);
+    host.sql(`ATTACH '${host.database}.backup' AS earlier;
+      DELETE FROM records WHERE kind = 'journal.stamp';
+      INSERT INTO records SELECT * FROM earlier.records WHERE kind = 'journal.stamp'`);
+    const upgraded = await start('a');
+    await until(
+      () => readFileSync(host.journal, 'utf8').includes(serial),
+      () => 'the journal must get the revocation',
+    );
+    assert.equal(await problems(upgraded), []);
+    await upgraded.close();
+    host.restore();
+    assert.equal(await crlOf(await start('a')), [serial]);
   }),
 );
 
