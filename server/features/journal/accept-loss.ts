@@ -14,7 +14,7 @@ export async function acceptLoss(values: OptionValues, context: Context): Promis
     report(values, context, loss, () => 'nothing is missing on this node');
     return EXIT.ok;
   }
-  show(values, context, loss, ({ missing, reapplied = [] }) => {
+  show(values, context, loss, ({ missing, reapplied }) => {
     const lines = [
       ...missing.map((each) => `lost: ${each}`),
       `reapplied from the journal: ${reapplied.join(', ') || 'nothing'}`,

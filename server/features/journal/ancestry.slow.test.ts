@@ -249,13 +249,16 @@ test(
 );
 
 test(
-  'a held journal of this host and database loses the name by which an earlier release replays it',
+  'a held journal of this host and database stays held under another address, and without peers',
   onHost(async (start, host) => {
     const { url, startProduction } = await afterRehearsal(start, host);
     await startProduction();
-    const a = await start('a', { gossip: { peers: [url] }, host: '127.0.0.2' });
-    assert.match(await held(a), '1 node removal');
-    assert.is(journalsOf(host).filter((name) => name.endsWith('.log')).length, 1);
+    for (const gossip of [{ peers: [url] }, {}]) {
+      const a = await start('a', { gossip, host: '127.0.0.2' });
+      assert.match(await held(a), '1 node removal');
+      assert.equal(await crlOf(a), [], "the rehearsal's revocation must not be replayed");
+      await a.close();
+    }
   }),
 );
 

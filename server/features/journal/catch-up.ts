@@ -64,7 +64,7 @@ async function isOrdinaryStart(store: StampedStore, journals: Journals): Promise
   if (marker || missingSinceMs !== undefined) return false;
   const { stamp, isComplete, damagedLines } = continued.summary;
   const isSame = hasReached(store.stamp, stamp) && hasReached(stamp, store.stamp);
-  // An earlier release may have used the database since.
+  // A release without a journal, up to 0.5, may have been the last to use the database.
   const isLastBoot = stamp?.boot === (await store.meta()).get('boot');
   return isSame && isLastBoot && isComplete && damagedLines === 0;
 }

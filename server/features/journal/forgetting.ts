@@ -93,7 +93,7 @@ export async function applyRequest(
   if (request?.stamp === stampText(stamp)) {
     const plan = await planForgetting(await readRestored(entries, store), request, store);
     if (request.isDone) return plan.entries;
-    // An earlier release listed more, and the audit log must say what was really forgotten.
+    // A request that 0.6 has stored lists more, and the audit log must say what was really forgotten.
     const withdrawals = summarize(plan.forgotten) || 'nothing';
     if (withdrawals !== request.withdrawals) {
       warn(

@@ -11,7 +11,7 @@ import { addEntry } from '../../../core/runtime/journal.ts';
 import { isNamesake, NO_ANCESTRY, versionText } from '../../../core/runtime/journal-ancestry.ts';
 import { endsBefore } from '../../../core/runtime/journal-timeline.ts';
 import type { Config } from '../../config/config.ts';
-import { heldPath } from '../../node/journal/directory.ts';
+import { finalPath } from '../../node/journal/directory.ts';
 import { readLineage } from '../../node/journal/lineage.ts';
 import {
   type Contents,
@@ -104,7 +104,7 @@ export async function readHeld(
     const contents = await readSources(SCHEMA, [source], isReplayed ? [NODE.name] : undefined);
     const { entries, written, stamp, damaged } = contents;
     if (damaged.length > 0) warn(`${source.file} is damaged, so it may be missing withdrawals`);
-    const file = heldPath(journalLocation(config)!, source);
+    const file = finalPath(source);
     held.push({ source, file, lastMs: stamp?.atMs, written, entries: [...entries.values()] });
   }
   if (marker === undefined) return held;

@@ -18,11 +18,9 @@ const DATA_LOSS = s.object('DataLoss', 'What this node had, and its database lac
   missing: s.texts(
     'One line for the period that was lost, and for each record known to be missing.',
   ),
-  fromMs: s.addedLater(s.nullable(s.time('Start of that period, if known'))),
-  toMs: s.addedLater(s.nullable(s.time('End of that period, if known'))),
-  reapplied: s.addedLater(
-    s.texts('What the journal has put back in force, such as `2 revocations`.'),
-  ),
+  fromMs: s.nullable(s.time('Start of that period, if known')),
+  toMs: s.nullable(s.time('End of that period, if known')),
+  reapplied: s.texts('What the journal has put back in force, such as `2 revocations`.'),
 });
 
 const HOLDS_WITHDRAWALS = {

@@ -56,8 +56,7 @@ test('findings follow a renamed node, and a missing journal is reported until it
     ['OWN.2.missing', { replay: [old] }],
     ['OWN.2.missing', { replay: [missed] }, ''],
     ['OWN.2.missing', { replay: [missed], ancestry: stillMissing }],
-    ['old.log', { hold: [old] }, 'old.k.earlier'],
-    ['old.log', { hold: [stranger] }],
+    ['old.log', { hold: [old] }],
     ['old.log', { obsolete: [old] }, ''],
     ['OWN.k.earlier OWN.log', { obsolete: [{ ...old, file: 'OWN.log', place: 'own' }] }, 'OWN.log'],
   ];

@@ -2,7 +2,6 @@
 // was missing, damaged or another CA's.
 
 import { dirname, join } from 'node:path';
-import { isPredecessor } from '../../../core/runtime/journal-ancestry.ts';
 import { renameDurably, syncDirectoryOf } from '../../../io/files/file-calls.ts';
 import { volumeOf } from '../../../io/files/volume.ts';
 import { type AsideReason, movedPath, stemOf } from './file.ts';
@@ -35,14 +34,9 @@ export async function dismissAside({ file, reason }: AsideFile): Promise<void> {
   await syncDirectoryOf(volume, file);
 }
 
-/**
- * Where a held journal is once the directory is tidy. A predecessor loses its name, by which an earlier
- * release would replay it after a rollback.
- */
-export function heldPath({ owner }: Location, source: Source): string {
-  const { file, place, journal } = source;
-  const moves = place === 'own' || (file.endsWith('.log') && isPredecessor(owner, source));
-  return moves ? movedPath(file, journal) : file;
+/** Where a journal that the node does not continue is, once the node has written its own. */
+export function finalPath({ file, place, journal }: Source): string {
+  return place === 'own' ? movedPath(file, journal) : file;
 }
 
 /** Call this once the node has written its journal. */
@@ -64,15 +58,9 @@ export async function tidyDirectory(location: Location, sources: Sources): Promi
     for (const aside of await asideFilesOf(own))
       if (aside.reason === 'missing') await dismissAside(aside);
   }
-  // The writer has already moved a file that had the node's own name.
-  for (const source of sources.hold.filter(({ place }) => place !== 'own')) {
-    const path = heldPath(location, source);
-    if (path !== source.file) await renameDurably(volumeOf(path), source.file, path);
-  }
   // A held journal may have just replaced an obsolete copy of itself.
-  const held = sources.hold.map((source) => heldPath(location, source));
-  for (const { file, place, journal } of sources.obsolete) {
-    const path = place === 'own' ? movedPath(file, journal) : file;
+  const held = sources.hold.map(finalPath);
+  for (const path of sources.obsolete.map(finalPath)) {
     if (!held.includes(path)) await volumeOf(path).remove(path);
   }
 }
