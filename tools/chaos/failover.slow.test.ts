@@ -1,5 +1,5 @@
 // A real node is killed in the middle of an order, and its client continues at the other node. These
-// are the cases that .ci/stages/failover leaves out: dns-01, signing, and a cluster with 0.8.
+// are the cases that .ci/stages/failover leaves out: dns-01 and signing.
 
 import { createHash } from 'node:crypto';
 import { test } from 'uvu';
@@ -7,23 +7,19 @@ import * as assert from 'uvu/assert';
 import { DnsServer } from '../../io/dns/testing/dns-server.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { AcmeClient, type Authorization, http01Solver } from '../rig/acme-client.ts';
-import type { AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
+import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { TestCluster } from '../rig/cluster.ts';
 import { untilEqual } from '../rig/cluster-status.ts';
 import { makeCsr } from '../rig/csr.ts';
-import { installRelease } from '../rig/release-build.ts';
-import { releaseNamed } from '../rig/releases.ts';
 import { connectTo } from '../rig/session.ts';
 import { SigningKey } from '../rig/signing-key.ts';
 import { until } from '../rig/until.ts';
-import { upgradeNode } from '../rig/upgrade.ts';
 import { isSameCertificate } from './same-certificate.ts';
 
 const NAME = 'www.example.test';
 const RECORD = `_acme-challenge.${NAME}`;
 /** Generous, but far below the default lease of 150 s. */
 const ASSIST_LIMIT_MS = 30_000;
-const SHORT_LEASE_SECS = 15;
 const POLL_MS = 250;
 
 /** One account's order for `NAME`, whose requests can go to either node. */
@@ -108,17 +104,14 @@ interface Fixture {
   readonly survivor: AkamuProcess;
 }
 
-async function withCluster(
-  each: Partial<AkamuOptions>,
-  run: (fixture: Fixture) => Promise<void>,
-): Promise<void> {
+async function withCluster(run: (fixture: Fixture) => Promise<void>): Promise<void> {
   const dns = new DnsServer();
   const validation = { dnsAddress: await dns.listen(), httpPort: 80, tlsAlpnPort: 443 };
   let cluster: TestCluster | undefined;
   let order: Order | undefined;
   try {
     const databases = ['sqlite', 'sqlite'] as const;
-    const options = { directory: tempDir(), databases, validation, each, isDirect: true };
+    const options = { directory: tempDir(), databases, validation, isDirect: true };
     cluster = await TestCluster.start(options);
     order = new Order(cluster, dns);
     await run({ cluster, dns, order, holder: cluster.nodes[0]!, survivor: cluster.nodes[1]! });
@@ -181,59 +174,26 @@ async function expectOneCertificate({ cluster, order, holder, survivor }: Fixtur
   }
 }
 
-let oldProgram: Promise<string> | undefined;
-
-/** Runs release 0.8 on one node, and this build on the other. */
-async function withOld(
-  old: 'holder' | 'survivor',
-  gossip: AkamuOptions['gossip'],
-  run: (fixture: Fixture) => Promise<void>,
-): Promise<void> {
-  oldProgram ??= installRelease(releaseNamed('0.8'), tempDir());
-  const each = { program: await oldProgram, gossip: { interval_secs: 1, ...gossip } };
-  await withCluster(each, async (fixture) => {
-    await upgradeNode(fixture.cluster, old === 'holder' ? 1 : 0);
-    await run(fixture);
-  });
-}
-
-async function assistsValidation(fixture: Fixture): Promise<void> {
-  const tookMs = await killWhileValidating(fixture);
-  assert.ok(tookMs < ASSIST_LIMIT_MS, `the order must not wait for the lease: ${tookMs} ms`);
-  await expectOneCertificate(fixture);
-}
-
-async function assistsPoll(fixture: Fixture): Promise<void> {
-  const { order, survivor } = fixture;
-  await killWhileSigning(fixture);
-  await order.poll('valid', () => order.status(survivor, 'order'), ASSIST_LIMIT_MS);
-  await expectOneCertificate(fixture);
-}
-
 test("a killed node's dns-01 validation does not wait for the lease", () =>
-  withCluster({}, assistsValidation));
-
-test('a poll of the order gets the certificate that a killed node was about to sign', () =>
-  withCluster({}, assistsPoll));
-
-test('so does a repeated finalize', () =>
-  withCluster({}, async (fixture) => {
-    const { order, survivor } = fixture;
-    await killWhileSigning(fixture);
-    await order.poll('valid', () => order.finalize(survivor), ASSIST_LIMIT_MS);
+  withCluster(async (fixture) => {
+    const tookMs = await killWhileValidating(fixture);
+    assert.ok(tookMs < ASSIST_LIMIT_MS, `the order must not wait for the lease: ${tookMs} ms`);
     await expectOneCertificate(fixture);
   }));
 
-test('this build assists with the validation of a killed node of release 0.8', () =>
-  withOld('holder', {}, assistsValidation));
+test('a poll of the order gets the certificate that a killed node was about to sign', () =>
+  withCluster(async (fixture) => {
+    const { order, survivor } = fixture;
+    await killWhileSigning(fixture);
+    await order.poll('valid', () => order.status(survivor, 'order'), ASSIST_LIMIT_MS);
+    await expectOneCertificate(fixture);
+  }));
 
-test('this build signs the order of a killed node of release 0.8', () =>
-  withOld('holder', {}, assistsPoll));
-
-test('release 0.8 takes over from a killed node of this build once the lease has expired', () =>
-  withOld('survivor', { ownership_ttl_secs: SHORT_LEASE_SECS }, async (fixture) => {
-    const tookMs = await killWhileValidating(fixture);
-    assert.ok(tookMs > SHORT_LEASE_SECS * 1_000, `it must wait for the lease: ${tookMs} ms`);
+test('so does a repeated finalize', () =>
+  withCluster(async (fixture) => {
+    const { order, survivor } = fixture;
+    await killWhileSigning(fixture);
+    await order.poll('valid', () => order.finalize(survivor), ASSIST_LIMIT_MS);
     await expectOneCertificate(fixture);
   }));
 

@@ -1,13 +1,9 @@
-// After a rekey, a restored copy of an earlier backup is kept out. Release 0.7 cannot prove the secret,
-// so it syncs only until the first rekey after all nodes have upgraded.
+// After a rekey, a restored copy of an earlier backup is kept out.
 
-import { suite } from 'uvu';
+import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { REFUSALS } from '../../../../core/channel/refusal.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
-import { installRelease } from '../../../../tools/rig/release-build.ts';
-import { releaseNamed } from '../../../../tools/rig/releases.ts';
-import { openTestbed } from '../../../../tools/rig/testbed.ts';
 import { openStore } from '../../../node/store.ts';
 import { databaseConfig } from '../../../testing/config.ts';
 import {
@@ -17,17 +13,6 @@ import {
   untilSynced,
   withNodes,
 } from '../testing/tapped-nodes.ts';
-
-const test = suite();
-const releases = await openTestbed();
-let installed: Promise<string> | undefined;
-
-test.after(() => releases.close());
-
-async function rollBack({ server }: TappedNode): Promise<void> {
-  installed ??= installRelease(releaseNamed('0.7'), releases.directory);
-  server.rollBack(await installed);
-}
 
 /** Backs up `original`, rekeys, and restores the backup on a spare host, which is not started. */
 async function oldCopy(rig: Rig, original: TappedNode, peer: TappedNode): Promise<TappedNode> {
@@ -67,20 +52,6 @@ async function copyDescriptor(from: TappedNode, to: TappedNode): Promise<void> {
   await Promise.all([source.close(), target.close()]);
 }
 
-/** Restarts `b`. Each node must then accept sealed and fast calls from the other. */
-async function assertSyncAfterRestart(a: TappedNode, b: TappedNode): Promise<void> {
-  const watch = (name: 'sync' | 'fast') => [a.watch(b, name, 200), b.watch(a, name, 200)];
-  await b.server.kill();
-  const sealed = watch('sync');
-  await b.restart();
-  const calls = [...sealed, ...watch('fast')];
-  // A sealed sync may carry a write before its fast call does, so one write may not be enough.
-  await a.until('sync on both channels', async () => {
-    await untilSynced(a, b);
-    return calls.every((hasPassed) => hasPassed());
-  });
-}
-
 test('an old copy is kept out, and does not disturb its original', () =>
   withNodes(2, async (rig, a, b) => {
     await assertKeptOut(await oldCopy(rig, a, b), b);
@@ -118,40 +89,6 @@ test('an old copy is kept out by a node with an old database and the current sec
     await b.restoreDatabase(backup);
     await b.restart();
     await assertKeptOut(copy, b);
-  }));
-
-test('an old copy is kept out when it runs 0.7', () =>
-  withNodes(2, async (rig, a, b) => {
-    const copy = await oldCopy(rig, a, b);
-    await rollBack(copy);
-    await assertKeptOut(copy, b);
-    await untilSynced(a, b);
-  }));
-
-test('a node can run 0.7 until the first rekey without a 0.7 member', () =>
-  withNodes(2, async (_, a, b) => {
-    await rollBack(b);
-    await assertSyncAfterRestart(a, b);
-
-    assert.match((await a.rekey()).err, /warning:.*backups/);
-    assert.is((await a.secret()).enforced, false);
-    assert.is(b.savedFingerprint, a.savedFingerprint);
-    await untilSynced(a, b);
-    await assertSyncAfterRestart(b, a);
-    b.server.upgrade();
-    await assertSyncAfterRestart(a, b);
-    await rollBack(b);
-    await assertSyncAfterRestart(a, b);
-    b.server.upgrade();
-    await assertSyncAfterRestart(a, b);
-
-    assert.not.match((await a.rekey()).err, /warning:.*backups/);
-    assert.is((await a.secret()).enforced, true);
-    await rollBack(b);
-    await b.server.kill();
-    await assertKeptOut(b, a);
-    b.server.upgrade();
-    await assertSyncAfterRestart(a, b);
   }));
 
 test.run();
