@@ -140,7 +140,7 @@ export function onDeltaSent(edit: (page: Members, context: ProcessContext) => Me
   });
 }
 
-/** Whether a reply is a delta, rather than a nonce verdict or a request to resend a vector. */
+/** Whether a reply is a delta, rather than a refusal or a request to resend a vector. */
 function isPage(reply: Json): boolean {
   return asObject(reply)?.['records'] !== undefined;
 }

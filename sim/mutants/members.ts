@@ -4,9 +4,19 @@ import { HLC_ZERO, nextTimestamp } from '../../core/crdt/hlc.ts';
 import { Bootstrap } from '../../core/gossip/bootstrap/bootstrap.ts';
 import { Download } from '../../core/gossip/bootstrap/download.ts';
 import { PeerHealth } from '../../core/gossip/clocks/peer-health.ts';
+import { Link } from '../../core/gossip/links/link.ts';
 import { RebuildDetector } from '../../core/gossip/members/rebuild-detector.ts';
+import { protocolName } from '../../core/gossip/versions/protocol.ts';
 import { State } from '../../core/runtime/state.ts';
-import { type Mutant, onEffect, onStep, type Patch, patch } from '../check/mutant.ts';
+import {
+  asObject,
+  type Mutant,
+  onEffect,
+  onInput,
+  onStep,
+  type Patch,
+  patch,
+} from '../check/mutant.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Decision } from '../plan/plan.ts';
 import { empty } from '../timing/script.ts';
@@ -23,7 +33,34 @@ const SMALL_JUMP: Decision = {
   monoPpm: 0,
 };
 
+const OTHER_PROTOCOL: Decision = {
+  kind: 'protocol',
+  atUs: 5 * SECOND,
+  node: 1,
+  newer: true,
+  forUs: 20 * SECOND,
+};
+
 export const MEMBERS: readonly Mutant[] = [
+  {
+    name: 'does not check the protocol of a sync request',
+    what: 'a node sends its records to a peer that speaks another protocol',
+    violates: 'nothing passes between nodes that speak different protocols',
+    seeds: 2,
+    script: [OTHER_PROTOCOL],
+    build: onInput((input, { machine }) => {
+      if (input.kind !== 'sync-request') return input;
+      return { ...input, ask: { ...asObject(input.ask), knows: [protocolName(machine.protocol)] } };
+    }),
+  },
+  {
+    name: "forgets a peer's protocol after refusing it",
+    what: 'the status calls the peer unreachable, and suggests removing it',
+    violates: 'a node reports a peer that speaks another protocol',
+    seeds: 2,
+    script: [OTHER_PROTOCOL],
+    patches: [patch(Link, 'noteOtherProtocol', () => () => false)],
+  },
   {
     name: 'accepts messages from non-members',
     what: 'the host is given every node as a member, and none as removed',

@@ -83,13 +83,12 @@ function wrongPages(
   const stored = pages.flatMap(({ lines }) => lines).slice(offset, offset + passage.lines.length);
   const hash = (before: string, line: string): string =>
     toBase64Url(crypto.primitives.sha256(`${before}\n${line}`));
-  const { auditPageLength, auditSmallPageLength } = AUDIT_LIMITS;
+  const { auditPageLength } = AUDIT_LIMITS;
   const odd = pages.find((page, at) => {
     const next = pages[at + 1];
     if (page.lines.length > 1 && lengthOf(page) > auditPageLength) return true;
     if (next === undefined) return page.end !== page.lines.reduce(hash, page.before);
-    const hasRoom =
-      lengthOf(page) + next.lines[0]!.length <= Math.min(auditPageLength, auditSmallPageLength);
+    const hasRoom = lengthOf(page) + next.lines[0]!.length <= auditPageLength;
     const isLinked = next.before === page.end && next.first === page.first + page.lines.length;
     return hasRoom || !isLinked || next.page !== page.page + 1;
   });
