@@ -110,7 +110,7 @@ function misindexed({ recent, replica }: State<SimApp>, disk: DiskView, row: Sto
     if (indexed.length !== stored.length || !indexed.every(isCurrent))
       return `would serve other records of ${origin} after ${afterSeq} than its disk has`;
   }
-  // The scrub adds the rows that an earlier release has written.
+  // The manifest may be incomplete until a scrub has ended.
   if (replica.scrub !== null || !replica.schema.isDeletable(row.kind)) return undefined;
   const entry = replica.manifest.get(keyText(row));
   if (entry && dotText(entry.dot) === dotText(row.dot)) return undefined;

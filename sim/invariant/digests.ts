@@ -42,7 +42,6 @@ export function digests(): Checker {
       if (seen.kind === 'start' && !replicas.has(seen.node)) {
         replicas.set(seen.node, replicaOn(seen, new DigestModel(seen.disk, world, latest)));
       }
-      // An earlier release may have run on this disk before the replay.
       if (seen.kind === 'replayed' && replicas.has(seen.node))
         follow(replicas.get(seen.node)!, seen);
       if (seen.kind !== 'durable') return undefined;

@@ -148,7 +148,7 @@ function noteBacklog(at: Process, step: Observed<'step'>, world: WorldView): voi
   if (startedEmpty || (input.kind !== 'sync-request' && input.kind !== 'sync-response')) return;
   if (input.kind === 'sync-request') {
     const own = vectorOfDisk(disk);
-    // A message to or from an earlier release is rewritten, which hides the vector behind a diff.
+    // The vector may be a diff, and then the sender's disk stands in for it.
     const sender = world.nodes.find(({ id }) => id === input.from);
     const shown = originalVector((input.ask as JsonObject)['vector']!);
     let missing = 0;

@@ -1,8 +1,7 @@
 // Checks that a repair copies a peer's whole database only if sketches cannot work: the records may
-// not fit the widest one, or a node lacks them or has lost the record that announces them.
+// not fit the widest one, or a damaged row has an invalid ID.
 // Misses: a repair that fetches too many records by key, or that has no cause (self-repair.ts).
 
-import { keyText } from '../../core/crdt/record.ts';
 import { id as isId } from '../../core/crdt/shape.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
 import { type Checker, on } from '../check/checker.ts';
@@ -24,8 +23,7 @@ export function repairCost(): Checker {
       if (world.nodes.some((each) => 2 * each.disk.size > world.options.sketchWidth)) return;
       world.judged();
       const { damagedKeys } = world.ledger;
-      const isDamaged = damagedKeys.has(keyText({ kind: 'node', id: peer }));
-      if (world.excused('disk-repair', isDamaged || [...damagedKeys].some(hasInvalidId))) return;
+      if (world.excused('disk-repair', [...damagedKeys].some(hasInvalidId))) return;
       const action = `requests every record of ${peer}, although a sketch would name those that differ`;
       return nodeFinding(world, INVARIANT, node, action);
     },

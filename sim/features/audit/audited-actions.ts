@@ -18,11 +18,8 @@ const INVARIANT = 'an action and its audit line commit together';
 /** One such line covers all the certificates and revocations in its commit. */
 const IMPORT = 'ca: certificates imported';
 
-/**
- * The event that must record a change, and a text identifying the change (false if none). An exempt
- * change still counts as seen, because a merge may later remove the reason for the exemption.
- */
-type Change = readonly [event: string, version: string | false, needsNoLine?: boolean];
+/** The event that must record a change, and a text identifying the change (false if none). */
+type Change = readonly [event: string, version: string | false];
 
 function changesIn({ kind, id, fields }: StoredRecord): readonly Change[] {
   const has = (field: string): string | false => fields[field] !== undefined && field;
@@ -32,7 +29,6 @@ function changesIn({ kind, id, fields }: StoredRecord): readonly Change[] {
     return register !== undefined && register.version > 1 && register.at;
   };
   const made = registerObject(fields['made']);
-  const revocation = registerObject(fields['revocation']);
   switch (kind) {
     case 'certificate':
       return [
@@ -43,8 +39,7 @@ function changesIn({ kind, id, fields }: StoredRecord): readonly Change[] {
           has('made'),
         ],
         ['ca: certificate revoked', is('revoked')],
-        // After a revocation for key compromise by an earlier release, any node adds the field.
-        ['ca: certificate revoked', has('compromise'), revocation['reason'] === 1],
+        ['ca: certificate revoked', has('compromise')],
         ['ca: certificates recalled', has('recall')],
       ];
     case 'revoked-serial':
@@ -113,11 +108,11 @@ export function auditedActions(): Checker {
   const seen = new Set<string>();
   /** The events that this record requires and no earlier record did. */
   const newIn = (record: StoredRecord): readonly string[] => {
-    return changesIn(record).flatMap(([event, version, needsNoLine]) => {
+    return changesIn(record).flatMap(([event, version]) => {
       const key = `${record.id} ${event} ${version}`;
       if (version === false || seen.has(key)) return [];
       seen.add(key);
-      return needsNoLine ? [] : [event];
+      return [event];
     });
   };
   /** The IDs of the held journal entries that operators have applied. */

@@ -58,7 +58,7 @@ export const CHANGES: { readonly [route: string]: (exchange: Exchange) => Change
 
 /** RFC 8555 §7.3, §7.3.4. */
 function newAccount(exchange: Exchange): Changes {
-  const { id, payload = {}, inner, web, before, policy, nowMs, world } = exchange;
+  const { id, payload = {}, inner, web, before, policy, nowMs } = exchange;
   const { thumbprint, spkiHash } = exchange;
   const kid = inner?.binding?.kid;
   const key = before('eab', kid ?? '');
@@ -72,8 +72,6 @@ function newAccount(exchange: Exchange): Changes {
     status: 'active',
     ...(!isShared && { used: { account: id } }),
   };
-  // Earlier releases would derive another ID from a hash whose base64url begins with a dash.
-  const hasDash = world.crypto.primitives.sha256(`account/${thumbprint}`)[0]! >> 2 === 62;
   return {
     writes: {
       [`account/${id}`]: {
@@ -84,7 +82,6 @@ function newAccount(exchange: Exchange): Changes {
         terms: true,
         eab: kid && { kid, jws, grants, profile, isShared: isShared || undefined },
       },
-      ...(hasDash && { [`key/${thumbprint}`]: { account: id } }),
       ...(kid && { [`eab/${kid}`]: used }),
     },
     events: [{ event: 'account-created', account: id, kid }],
