@@ -46,7 +46,7 @@ const BUSY = quiet({
 });
 /** Only these write the kinds `key` and `lost-period`. */
 const RARE: readonly Decision[] = [
-  { kind: 'client', atUs: 30 * SECOND, client: 1, operation: 'key-change', with: {} },
+  { kind: 'client', atUs: SECOND, client: 1, operation: 'key-change', with: {} },
   { ...crash(60, 1), host: 'standby' },
 ];
 /** Values of each type, for a member that may expect another type or a smaller range. */

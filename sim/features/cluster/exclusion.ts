@@ -1,13 +1,15 @@
 // Checks that removing a node and rotating the cluster secret shut it out. A rotation gives every
-// known node a share or removes it, a node confirms only a secret that it has saved, and a removed
-// node that keeps running learns of its removal.
+// known node a share or removes it, and skips no listed member whose record was lost. A node confirms
+// only a secret that it has saved, and a removed node that keeps running learns of its removal.
 
 import { shareId } from '../../../core/channel/secrets.ts';
-import type { StoredRecord } from '../../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../../core/crdt/record.ts';
 import { SECRET_SHARE } from '../../../core/features/cluster/rekey.ts';
 import { NODE } from '../../../core/gossip/members/descriptor.ts';
 import { type Checker, type Observed, perProcess } from '../../check/checker.ts';
 import { nodeFinding } from '../../check/explanation.ts';
+import { mayCall } from '../../world/peer-urls.ts';
+import { wasAnyRebuilt } from '../../world/rebuilds.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
 import { isRemoved } from './operations.ts';
 
@@ -49,6 +51,19 @@ function mayBeUnrecognized({ secret }: NodeView, world: WorldView): boolean {
   return missedRekey && removed.size > world.options.removedMembers;
 }
 
+/** The members that a node lists and whose record some disk has lost, unless a URL has changed hands. */
+function lostMembers(node: number, world: WorldView): readonly string[] {
+  const { cluster, ledger, nodes, options, unlisted } = world;
+  const hasNewIds = wasAnyRebuilt(world) || ledger.replacements.has('cloned');
+  if (hasNewIds || nodes[node]!.peerList !== 'all') return [];
+  return cluster
+    .filter(({ index }) => mayCall(node, index, options) && !unlisted.has(index))
+    .map(({ id }) => id)
+    .filter(
+      (id) => ledger.damagedKeys.has(keyText({ kind: NODE.name, id })) && !isRemoved(world, id),
+    );
+}
+
 /** `known`: the node records that the process has started with or written, by ID. */
 function errorIn(
   known: Map<string, StoredRecord>,
@@ -83,6 +98,8 @@ function errorIn(
         ? `gives a share to ${id}, which was removed`
         : `neither removes ${id} nor gives it a share`;
     }
+    const skipped = lostMembers(node, world).find((id) => !known.has(id));
+    if (skipped !== undefined) return `gives no share to ${skipped}, whose record it has lost`;
   }
   return undefined;
 }
