@@ -38,7 +38,7 @@ const OTHER_PROTOCOL: Decision = {
   atUs: 5 * SECOND,
   node: 1,
   newer: true,
-  forUs: 20 * SECOND,
+  forUs: 5 * SECOND,
 };
 
 export const MEMBERS: readonly Mutant[] = [
