@@ -109,7 +109,8 @@ test('the previous release accepts every record, and deletes it at the same time
   for (const record of samples.flat()) {
     const key = keyText(record);
     assert.is(errorOf(previous, record), undefined, `${key} must be accepted`);
-    for (const rule of ['isTombstone', 'expiresMsOf', 'prunableMsOf'] as const)
+    assert.is(previous.isDeletable(record.kind), SCHEMA.isDeletable(record.kind), key);
+    for (const rule of ['expiresMsOf', 'prunableMsOf'] as const)
       assert.is(previous[rule](record), SCHEMA[rule](record), `${rule} must agree on ${key}`);
   }
 });
