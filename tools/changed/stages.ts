@@ -79,7 +79,8 @@ export const RULES: readonly Rule[] = [
     ],
     stages: ['open-all', 'rolling'],
   },
-  { paths: ['server/', 'io/metrics', 'tools/release/'], stages: ['interface-all'] },
+  // Any feature's settings may be in an old example config.
+  { paths: ['server/'], stages: ['open-all'] },
   {
     paths: [
       'core/features/acme/',
@@ -123,7 +124,7 @@ export const RULES: readonly Rule[] = [
       'tools/drill/',
       'tools/rig/',
     ],
-    stages: ['drill', 'drill-old'],
+    stages: ['drill'],
   },
   {
     paths: ['docs/guide/', 'deploy/', 'server/', '.ci/lib/procedures'],

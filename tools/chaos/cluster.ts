@@ -1,6 +1,6 @@
 // The target of `npm run cluster`: three nodes, on SQLite, PostgreSQL and MariaDB, behind a balancer
 // that picks a healthy node at random for every request. At first there are no faults, and clients
-// must not notice that there are several nodes. With `--from`, the nodes start on an earlier
+// must not notice that there are several nodes. With `--from`, the nodes start on the previous
 // release and are then upgraded one by one. Last come the faults in nemesis.ts.
 
 import { mkdirSync } from 'node:fs';
@@ -78,9 +78,9 @@ export class Cluster implements Target {
       seed,
       roundTripMs,
       each: {
-        program: from && (await installRelease(from, directory)),
+        program: from && installRelease(from, directory),
         gossip: { interval_secs: intervalSecs },
-        hasShutdownDelay: isEachOnce || seconds > 0,
+        hasShutdownDelay: isEachOnce || seconds > 0 || from !== undefined,
       },
     });
     const backups = join(directory, 'backups');
@@ -91,7 +91,7 @@ export class Cluster implements Target {
   async *rounds(workload: Workload): AsyncIterable<Round> {
     yield await this.#withoutFaults(workload);
     if (this.#options.from !== undefined) yield* this.#upgrades();
-    // Not before the upgrade: release 0.1 has no /readyz on its ACME listener.
+    // Only the faults need health checks. An upgrade takes each node out of the balancer itself.
     this.#cluster.balancer.startHealthChecks();
     yield* this.#faults();
   }

@@ -191,8 +191,7 @@ export class Ledger {
       this.check(known === undefined, () => `${resource.url} has lost ${name}: ${known}`);
       return;
     }
-    // During an upgrade nodes differ in whether the URL of a certificate names its creator.
-    const text = JSON.stringify(value).replace(/\?n=[\w-]{4}"$/, '"');
+    const text = JSON.stringify(value);
     const known = resource.fixed.get(name) ?? text;
     this.check(known === text, () => `${resource.url}: ${name} was ${known}, is ${text}`);
     resource.fixed.set(name, known);

@@ -53,8 +53,8 @@ Injects faults into a cluster under load.
   --interval N      seconds between gossip rounds (default: 1)
   --latency N       round-trip time between nodes, in milliseconds (default: 0)
   --databases LIST  each node's database (default: sqlite,postgres,mariadb)
-  --from RELEASE    start the nodes on this release, and upgrade them; a version
-                    such as 0.10, or a .tgz file of a build
+  --from RELEASE    start the nodes on this release, and upgrade them; the
+                    previous version, or a .tgz file of a build
   --seed N          repeat the faults of an earlier run`;
 
 const CRASH_USAGE = `Usage: npm run crash -- [OPTIONS]

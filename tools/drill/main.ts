@@ -11,7 +11,6 @@ import { readOptions, USAGE } from './options.ts';
 import { type Runner, runSequence } from './run.ts';
 import { type Trial, trySeed } from './search.ts';
 import { formatSequence } from './sequence.ts';
-import { drillUpgrade } from './upgrade/procedure.ts';
 
 interface Job {
   readonly name: string;
@@ -19,13 +18,12 @@ interface Job {
 }
 
 const options = readCommandLine(USAGE, readOptions);
-const { program, isVerbose, release, firstSeed } = options;
+const { program, isVerbose, firstSeed } = options;
 const testbed = await openTestbed();
 const run: Runner = (setup, commands) =>
   runSequence({ testbed, program, isVerbose }, setup, commands);
 
-if (release !== undefined) conclude(await drillUpgrade(testbed, release));
-else conclude(await runJobs(firstSeed === undefined ? replays() : seeds(firstSeed)));
+conclude(await runJobs(firstSeed === undefined ? replays() : seeds(firstSeed)));
 testbed.close();
 
 function* replays(): Generator<Job> {

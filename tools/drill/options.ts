@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { ENTRY_POINT } from '../rig/akamu-process.ts';
 import { integerOption } from '../rig/command-line.ts';
-import { type ReleaseSource, releaseSource } from '../rig/release-build.ts';
 import { type Command, parseCommand, STEPS } from './run.ts';
 import { readSequence, type Setup } from './sequence.ts';
 
@@ -21,8 +20,6 @@ Replays these sequences, or all in tools/drill/sequences.
   --jobs N        sequences to run at once (default: 2)
   --checkout DIR  test this built checkout
   --verbose       print every command and its output
-  --from RELEASE  instead, upgrade from this release and roll over under load;
-                  a version such as 0.2, or a .tgz file of a build
 
 Steps:
 ${STEPS.map(({ name }) => `  ${name}`).join('\n')}`;
@@ -43,7 +40,6 @@ export interface Options {
   readonly jobs: number;
   readonly program: string;
   readonly isVerbose: boolean;
-  readonly release: ReleaseSource | undefined;
 }
 
 const KEPT = fileURLToPath(new URL('../../../tools/drill/sequences', import.meta.url));
@@ -56,7 +52,6 @@ const OPTIONS = {
   out: TEXT,
   jobs: TEXT,
   checkout: TEXT,
-  from: TEXT,
   verbose: { type: 'boolean' },
 } as const;
 
@@ -68,7 +63,6 @@ export function readOptions(args: readonly string[]): Options {
   });
   const seed = values.seed ?? (values.minutes && `${Date.now() % MAX_SEED}`);
   if (seed && positionals.length > 0) throw new Error('either replay files, or search seeds');
-  if (values.from && args.length > 2) throw new Error('--from takes no other options');
   const program = values.checkout ? resolve(values.checkout, 'dist/server/main.js') : ENTRY_POINT;
   if (!existsSync(program)) throw new Error(`${program} does not exist; build that checkout first`);
   const files =
@@ -82,7 +76,6 @@ export function readOptions(args: readonly string[]): Options {
     jobs: integerOption('jobs', values.jobs ?? '2', 1, 32),
     program,
     isVerbose: values.verbose ?? false,
-    release: values.from === undefined ? undefined : releaseSource(values.from),
   };
 }
 

@@ -1,5 +1,6 @@
 // A release's fixture: a directory with the stored data of three nodes, the results that the release
-// gave for that data, and its interface. record.ts writes one.
+// gave for that data, and its example config. record.ts writes one. Only the previous release's
+// fixture also lists its interface.
 // Invariant: a missing file is an error, unless it is listed here as never recorded.
 
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -9,12 +10,14 @@ import type { Release } from '../rig/releases.ts';
 
 const TESTDATA = fileURLToPath(new URL('../../../tools/release/testdata', import.meta.url));
 
+export const EXAMPLE_CONFIG = 'akamu.example.toml';
+
 /**
  * Releases before 0.10 had no logins for people, those before 0.9 had no EST, those before 0.5 could
  * not import CRLs, and 0.1 had no operators or audit log.
  */
 const NEVER_RECORDED = new Map([
-  ['0.1', ['crl.txt', 'answers.json', 'interface.txt', 'devices.json', 'people.json']],
+  ['0.1', ['crl.txt', 'answers.json', 'devices.json', 'people.json']],
   ['0.2', ['crl.txt', 'devices.json', 'people.json']],
   ['0.3', ['crl.txt', 'devices.json', 'people.json']],
   ['0.4', ['crl.txt', 'devices.json', 'people.json']],
@@ -39,6 +42,11 @@ export class Fixture {
 
   static of({ version }: Release): Fixture {
     return new Fixture(join(TESTDATA, version), version);
+  }
+
+  /** The data of a cluster whose nodes were stopped with records that their peers never got. */
+  static diverged(version: string): Fixture {
+    return new Fixture(join(TESTDATA, 'diverged', version), version);
   }
 
   has(file: string): boolean {

@@ -2,7 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { Fixture } from './fixture.ts';
-import { checkInterface, EXAMPLE_CONFIG } from './interface.ts';
+import { checkInterface } from './interface.ts';
 
 test('each name that this build lacks is reported, and an alias is not', async () => {
   const fixture = new Fixture(tempDir());
@@ -14,15 +14,13 @@ test('each name that this build lacks is reported, and an alias is not', async (
     'route PUT /admin/certs',
     'metric akamu_moons',
   ]);
-  fixture.writeLines(EXAMPLE_CONFIG, ['moons = 2']);
   const outcomes: unknown[] = [];
   await checkInterface(fixture, async (_, run) => {
-    outcomes.push(await run().catch((error: Error) => error.message.split('\n')[0]));
+    outcomes.push(await run().catch((error: Error) => error.message));
   });
   assert.equal(outcomes, [
     '3 missing: akamu revoke --reas; akamu cert shred; akamu sim --sprout',
     '2 missing: route PUT /admin/certs; metric akamu_moons',
-    `akamu config check --config ${EXAMPLE_CONFIG} ended with 1:`,
   ]);
 });
 

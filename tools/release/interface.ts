@@ -1,8 +1,7 @@
 // Lists this build's commands, flags, admin routes and metrics, and checks that it still has those
-// of a release and accepts that release's example config.
+// of the previous release.
 // Invariant: a flag that the help no longer shows is tried, so an alias counts.
 
-import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../../server/cli/testing/command.ts';
 import { COMMANDS } from '../../server/commands.ts';
@@ -12,7 +11,11 @@ import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import { requireNone } from './compare.ts';
 import type { Check, Fixture } from './fixture.ts';
 
-export const EXAMPLE_CONFIG = 'akamu.example.toml';
+/** What this build removes on purpose. Each has a step on the upgrade page. */
+const REMOVED: readonly string[] = [
+  'metric akamu_gossip_redemptions_total',
+  'metric akamu_gossip_redemption_seconds',
+];
 
 /** Lines such as `command revoke: --reason`, `route GET /admin/certs` and `metric akamu_ready`. */
 export async function listInterface(testbed: Testbed): Promise<readonly string[]> {
@@ -26,12 +29,8 @@ export async function listInterface(testbed: Testbed): Promise<readonly string[]
 export async function checkInterface(fixture: Fixture, check: Check): Promise<void> {
   const testbed = await openTestbed();
   try {
-    if (fixture.has('interface.txt'))
-      await checkNames(fixture.readLines('interface.txt'), testbed, check);
-    await check('the example config is valid', () => {
-      cpSync(fixture.path(EXAMPLE_CONFIG), join(testbed.directory, EXAMPLE_CONFIG));
-      return runAkamu(['config', 'check', '--config', EXAMPLE_CONFIG], testbed.directory);
-    });
+    const kept = fixture.readLines('interface.txt').filter((line) => !REMOVED.includes(line));
+    await checkNames(kept, testbed, check);
   } finally {
     testbed.close();
   }

@@ -4,6 +4,7 @@ import { parseOptions } from '../chaos/options.ts';
 import { Report } from '../chaos/report.ts';
 import { runChaosTest } from '../chaos/setup.ts';
 import { readCommandLine } from '../rig/command-line.ts';
+import { PREVIOUS_RELEASE } from '../rig/releases.ts';
 import { conclude } from '../rig/verdict.ts';
 import { checkStoredData } from './open.ts';
 import { readOptions, USAGE } from './options.ts';
@@ -20,10 +21,9 @@ if (options.action === 'record') {
   const { recordFixture } = await import('./record/record.ts');
   await check(`record ${options.fixture.name}`, () => recordFixture(options.fixture));
 } else if (options.action === 'upgrade') {
-  for (const { version, commit } of options.releases) {
-    report.row('release', version);
-    await runChaosTest(parseOptions([...UPGRADE.split(' '), commit]), report);
-  }
+  const { version } = PREVIOUS_RELEASE;
+  report.row('release', version);
+  await runChaosTest(parseOptions([...UPGRADE.split(' '), version]), report);
 } else {
   const run =
     options.action === 'open' ? checkStoredData : (await import('./interface.ts')).checkInterface;

@@ -1,11 +1,16 @@
-// The three nodes of a fixture, on SQLite, PostgreSQL and MariaDB. They share a working directory.
+// The three nodes of a fixture. They share a working directory.
 // Invariant: whatever a config file says, a node uses free ports and a new database.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Json } from '../../core/lib/json.ts';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
-import { MARIADB, POSTGRES, type TestDatabase } from '../../io/store/testing/test-database.ts';
+import {
+  MARIADB,
+  POSTGRES,
+  type TestDatabase,
+  type TestServer,
+} from '../../io/store/testing/test-database.ts';
 import { runAkamu } from '../rig/akamu-command.ts';
 import { ENTRY_POINT } from '../rig/akamu-process.ts';
 import { untilStatusPasses } from '../rig/cluster-status.ts';
@@ -33,6 +38,14 @@ export const VIEWS = [
   { name: 'accounts', columns: 'id, status' },
 ] as const;
 
+export type View = (typeof VIEWS)[number];
+
+/** The database server of each node, or undefined for SQLite. */
+type Servers = readonly (TestServer | undefined)[];
+
+/** Those of a release's fixture. */
+export const DATABASE_SERVERS: Servers = [undefined, POSTGRES, MARIADB];
+
 interface Environment {
   readonly testbed: Testbed;
   readonly directory: string;
@@ -45,7 +58,10 @@ export interface FixtureCluster extends Environment {
 }
 
 /** The nodes have no files yet. Afterwards they are killed, and all their data is deleted. */
-export async function withCluster(use: (cluster: FixtureCluster) => Promise<void>): Promise<void> {
+export async function withCluster(
+  servers: Servers,
+  use: (cluster: FixtureCluster) => Promise<void>,
+): Promise<void> {
   const testbed = await openTestbed();
   const directory = join(testbed.directory, 'nodes');
   const nodes: FixtureNode[] = [];
@@ -55,7 +71,7 @@ export async function withCluster(use: (cluster: FixtureCluster) => Promise<void
     for (const port of Object.values(PORTS).flat()) ports.set(port, await freeStablePort());
     ports.set(PORTS.challenges, testbed.validation.httpPort);
     const environment = { testbed, directory, ports, clock: new ShiftedClock(testbed.directory) };
-    for (const server of [undefined, POSTGRES, MARIADB]) {
+    for (const server of servers) {
       nodes.push(new FixtureNode(environment, nodes.length, await server?.create()));
     }
     await use({ ...environment, nodes: [nodes[0]!, nodes[1]!, nodes[2]!] });
@@ -144,7 +160,7 @@ export class FixtureNode extends ServerProcess {
   }
 
   /** The rows of a view, with `|` between the columns. */
-  async rows({ name, columns }: (typeof VIEWS)[number]): Promise<readonly string[]> {
+  async rows({ name, columns }: View): Promise<readonly string[]> {
     const rows = await this.query(`SELECT ${columns} FROM ${name}`);
     return rows.map((row) => row.join('|')).sort();
   }

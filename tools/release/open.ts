@@ -1,16 +1,26 @@
 // Starts this build on a release's stored data, and checks that every node still shows all of it.
+// The release's example config must also be valid, because backups contain such files.
 // Invariant: the nodes' clock is set by the fixture, so the result does not depend on today's date.
 
 import { execFileSync } from 'node:child_process';
-import { statSync } from 'node:fs';
+import { cpSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { certificateTerms } from '../../core/features/acme/records/search-terms.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { readRevocationList } from '../chaos/revocation-list.ts';
+import { runAkamu } from '../rig/akamu-command.ts';
 import { lostValues, requireNone, requireSameLines } from './compare.ts';
 import { checkDevices, DEVICES_FILE } from './devices.ts';
 import { loadDump } from './dump.ts';
-import type { Check, Fixture } from './fixture.ts';
-import { type FixtureCluster, type FixtureNode, untilAgreed, VIEWS, withCluster } from './nodes.ts';
+import { type Check, EXAMPLE_CONFIG, type Fixture } from './fixture.ts';
+import {
+  DATABASE_SERVERS,
+  type FixtureCluster,
+  type FixtureNode,
+  untilAgreed,
+  VIEWS,
+  withCluster,
+} from './nodes.ts';
 import { checkPeople, PEOPLE_FILE } from './people.ts';
 
 /** How long the nodes seem to have been stopped. */
@@ -19,9 +29,13 @@ const DOWNTIME_MS = 3_600_000;
 const LISTENER_CERTIFICATE = /\|valid\|localhost$/;
 
 export function checkStoredData(fixture: Fixture, check: Check): Promise<void> {
-  return withCluster(async (cluster) => {
-    const { nodes } = cluster;
-    await load(fixture, cluster);
+  return withCluster(DATABASE_SERVERS, async (cluster) => {
+    const { nodes, testbed } = cluster;
+    await check('the example config is valid', () => {
+      cpSync(fixture.path(EXAMPLE_CONFIG), join(testbed.directory, EXAMPLE_CONFIG));
+      return runAkamu(['config', 'check', '--config', EXAMPLE_CONFIG], testbed.directory);
+    });
+    await loadFixture(fixture, cluster);
     await Promise.all(nodes.map((node) => node.start()));
     for (const node of nodes) {
       await checkNode(node, fixture, check);
@@ -37,7 +51,11 @@ export function checkStoredData(fixture: Fixture, check: Check): Promise<void> {
   });
 }
 
-async function load(fixture: Fixture, { directory, nodes, clock }: FixtureCluster): Promise<void> {
+/** Gives the nodes their files and databases, and sets their clock. */
+export async function loadFixture(
+  fixture: Fixture,
+  { directory, nodes, clock }: FixtureCluster,
+): Promise<void> {
   execFileSync('tar', ['-xzf', fixture.path('files.tgz'), '--no-same-owner', '-C', directory]);
   const stoppedMs = Math.round(statSync(join(directory, 'node1/akamu.db')).mtimeMs);
   await clock.skip(stoppedMs + DOWNTIME_MS - clock.nowMs);
@@ -108,10 +126,9 @@ async function requireIndexed(node: FixtureNode, nowMs: number): Promise<void> {
   );
 }
 
-async function crlSerials({ origin }: FixtureNode): Promise<readonly string[]> {
+/** In upper-case hexadecimal. */
+export async function crlSerials({ origin }: FixtureNode): Promise<readonly string[]> {
   const response = await fetch(`${origin}/ca/default/crl`);
   if (!response.ok) throw new Error(`HTTP ${response.status} ${await response.text()}`);
-  const input = Buffer.from(await response.arrayBuffer());
-  const text = execFileSync('openssl', ['crl', '-inform', 'DER', '-noout', '-text'], { input });
-  return [...String(text).matchAll(/Serial Number: (\w+)/g)].map((match) => match[1]!);
+  return [...readRevocationList(await response.bytes()).entries.keys()];
 }

@@ -3,29 +3,31 @@
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { DATABASE_KINDS, missingFor } from '../rig/databases.ts';
-import { RELEASES, type Release, releaseNamed } from '../rig/releases.ts';
+import { PREVIOUS_RELEASE, RELEASES, releaseNamed } from '../rig/releases.ts';
 import { Fixture } from './fixture.ts';
 
-export const USAGE: string = `Usage: npm run release -- CHECK [RELEASE... | --all | --fixture DIR]
+export const USAGE: string = `Usage: npm run release -- open [RELEASE... | --all | --fixture DIR]
+       npm run release -- interface [--fixture DIR]
+       npm run release -- upgrade
        npm run release -- record DIR
 
-Checks this build against earlier releases (default: the newest), or records
-its own fixture in a new directory. It publishes nothing.
+Checks this build against the previous release, ${PREVIOUS_RELEASE.version}, or records its own
+fixture in a new directory. It publishes nothing.
 
 Checks:
   open           start on the release's stored data, and find all of it
-  interface      find its commands, flags, routes, metrics and settings
+  interface      find its commands, flags, routes and metrics
   upgrade        build it from its commit, and upgrade a cluster under load
 
   RELEASE        ${RELEASES.map(({ version }) => version).join(', ')}, or the commit of one
-  --all          check every release; upgrade leaves out 0.1, which needs a stop
-  --fixture DIR  check this fixture instead, with open or interface
+  --all          open the data of every release
+  --fixture DIR  check this fixture instead
 
 Everything but interface needs AKAMU_TEST_POSTGRES_URL and AKAMU_TEST_MARIADB_URL.`;
 
 export type Options =
   | { readonly action: 'open' | 'interface'; readonly fixtures: readonly Fixture[] }
-  | { readonly action: 'upgrade'; readonly releases: readonly Release[] }
+  | { readonly action: 'upgrade' }
   | { readonly action: 'record'; readonly fixture: Fixture };
 
 const FLAGS = { all: { type: 'boolean' }, fixture: { type: 'string' } } as const;
@@ -49,16 +51,18 @@ function parseOptions(args: readonly string[]): Options {
   if ([names[0], all, fixture].filter((each) => each !== undefined).length > 1) {
     throw new Error('--all and --fixture cannot be combined with other arguments');
   }
+  const hasReleases = all || names.length > 0;
   switch (action) {
-    case 'open':
+    case 'open': {
+      const releases = all ? RELEASES : names.map(releaseNamed);
+      return { action, fixtures: hasReleases ? releases.map(Fixture.of) : [fixtureIn(fixture)] };
+    }
     case 'interface':
-      if (fixture === undefined) return { action, fixtures: choose(names, all).map(Fixture.of) };
-      if (!existsSync(fixture)) throw new Error(`the directory "${fixture}" does not exist`);
-      return { action, fixtures: [new Fixture(fixture)] };
+      if (hasReleases) throw new Error('interface checks only the previous release or --fixture');
+      return { action, fixtures: [fixtureIn(fixture)] };
     case 'upgrade':
-      if (fixture !== undefined) throw new Error('upgrade takes a release, not --fixture');
-      // Release 0.1 cannot sign this build's orders, so its clusters stop for the upgrade.
-      return { action, releases: all ? RELEASES.slice(1) : choose(names) };
+      if (args.length > 1) throw new Error('upgrade takes no arguments');
+      return { action };
     case 'record':
       if (!names[0] || names.length > 1) throw new Error('record takes one directory');
       if (existsSync(names[0])) throw new Error(`"${names[0]}" exists; name a new directory`);
@@ -68,7 +72,9 @@ function parseOptions(args: readonly string[]): Options {
   }
 }
 
-function choose(names: readonly string[], isAll = false): readonly Release[] {
-  if (isAll) return RELEASES;
-  return names.length > 0 ? names.map(releaseNamed) : RELEASES.slice(-1);
+/** Default: the fixture of the previous release. */
+function fixtureIn(directory: string | undefined): Fixture {
+  if (directory === undefined) return Fixture.of(PREVIOUS_RELEASE);
+  if (!existsSync(directory)) throw new Error(`the directory "${directory}" does not exist`);
+  return new Fixture(directory);
 }

@@ -6,8 +6,7 @@ import * as assert from 'uvu/assert';
 import { SHIPPED } from './testing/sources.ts';
 
 /** The rates of faults, and the other options that inject them. */
-const FAULT_OPTION =
-  /\b(?:\w+Ppm|\w+PerHour|liars|older|olderRelease|rebuilds|removals|destroy|absences|skewMs)\b/g;
+const FAULT_OPTION = /\b(?:\w+Ppm|\w+PerHour|liars|rebuilds|removals|destroy|absences|skewMs)\b/g;
 /** Reading a member of the options, or destructuring them. */
 const READ = /\boptions\.\w+|\{[^{}]*\} = (?:[\w.#]+\.)?options\b/g;
 /** A file that reports violations, or excuses them. */
@@ -24,7 +23,7 @@ test('checkers read no option that injects a fault', () => {
 
 test('members and destructured options are found, and other names are not', () => {
   const text = `world.options.liars > 0; const { nodes, lossPpm } = world.options;
-const older = options.gossipIntervalMs; decision.wallPpm;`;
+const liars = options.gossipIntervalMs; decision.wallPpm;`;
   assert.equal(faultOptionsIn(text), ['liars', 'lossPpm']);
 });
 

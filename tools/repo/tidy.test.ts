@@ -129,9 +129,7 @@ test('every exported value is named in another file', () => {
 
 test('every source file that a comment names exists', () => {
   const paths = SOURCES.map(({ path }) => `/${path}`);
-  // sim/release names the files of past releases.
-  const current = SOURCES.filter(({ path }) => !path.startsWith('sim/release/'));
-  const found = current.flatMap(({ path, text }) => {
+  const found = SOURCES.flatMap(({ path, text }) => {
     const comments = text.match(/(?:^| )\/\/ .*|\/\*\* [\s\S]*?\*\/|^ +\* .*/gm) ?? [];
     const names = comments.flatMap((comment) => comment.match(/\w[\w./-]*\.ts\b/g) ?? []);
     const missing = names.filter((name) => !paths.some((other) => other.endsWith(`/${name}`)));

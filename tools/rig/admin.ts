@@ -15,10 +15,7 @@ export interface AdminTarget {
   readonly nowMs: number;
 }
 
-/**
- * The Authorization header of a request. Undefined for the first releases, which had no file for the
- * secret, and needed no credentials until they had an operator.
- */
+/** The Authorization header of a request. Undefined until the node has written its secret. */
 export function proofFor(node: AdminTarget, request: SignedRequest): string | undefined {
   const saved = readSecretFile(join(node.caDirectory, 'cluster-secret.pem'));
   return saved && hostProof(saved.secret.key('host'), request, node.nowMs);

@@ -58,7 +58,7 @@ export interface AkamuOptions {
   /** The address for `plainPort`, so that nodes can share the port. Default: 127.0.0.1. */
   readonly plainHost?: string;
   readonly ocspUrl?: string;
-  /** Serves EST on a free port, while the server runs this build. */
+  /** Serves EST on a free port. */
   readonly hasEst?: boolean;
   /** The entry point of another build. */
   readonly program?: string | undefined;
@@ -183,11 +183,6 @@ export class AkamuProcess extends ServerProcess {
     this.#configure({ program: undefined });
   }
 
-  /** From the next start on, the server runs the build with this entry point. */
-  rollBack(program: string): void {
-    this.#configure({ program });
-  }
-
   /** Runs `akamu ca create` for each new CA that has no certificate. A launch does so itself. */
   createCas(): void {
     const { clock, environment } = this.#options;
@@ -207,7 +202,7 @@ export class AkamuProcess extends ServerProcess {
 
   override launch(nodeArguments: readonly string[] = this.#options.nodeArguments ?? []): void {
     const { program = ENTRY_POINT, clock } = this.#options;
-    // Earlier releases create their CAs at the first start.
+    // Release 0.10 has no `ca create`, and creates its CAs at the first start.
     if (program === ENTRY_POINT) this.createCas();
     super.launch([
       HEAP_FLAG,
@@ -256,13 +251,11 @@ export class AkamuProcess extends ServerProcess {
 /** Undefined values are left out of the file. */
 function settings(akamu: AkamuProcess, options: AkamuOptions): object {
   const { validation, tls, gossip, eabKeys, plainPort, plainHost = '127.0.0.1' } = options;
-  // Earlier releases reject settings that they do not know.
-  const isThisBuild = options.program === undefined;
   return {
     listen_addr: options.listen ?? new URL(akamu.origin).host,
     base_url: akamu.baseUrl,
     ca_listen_addr: plainPort && `${plainHost}:${plainPort}`,
-    est_listen_addr: isThisBuild ? akamu.estPort && `127.0.0.1:${akamu.estPort}` : undefined,
+    est_listen_addr: akamu.estPort && `127.0.0.1:${akamu.estPort}`,
     database: { url: options.databaseUrl ?? `sqlite://${akamu.databaseFile}` },
     ca: [
       {
@@ -286,18 +279,16 @@ function settings(akamu: AkamuProcess, options: AkamuOptions): object {
       tls_alpn_validation_port: validation.tlsAlpnPort,
       http_validation_allow_private_ips: true,
       validation_retry_secs: options.validationRetrySecs,
-      shutdown_delay_secs: isThisBuild && !options.hasShutdownDelay ? 0 : undefined,
+      shutdown_delay_secs: options.hasShutdownDelay ? undefined : 0,
       external_account_required: eabKeys !== undefined,
       eab_keys: eabKeys,
       ...options.server,
     },
     gossip,
-    ...(isThisBuild && {
-      debug: {
-        record_dir: options.recordDir,
-        unlimited_starts: gossip !== undefined && !options.hasStartBudget,
-      },
-    }),
+    debug: {
+      record_dir: options.recordDir,
+      unlimited_starts: gossip !== undefined && !options.hasStartBudget,
+    },
   };
 }
 

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
-import { installRelease } from './release-build.ts';
-import { RELEASES, releaseNamed } from './releases.ts';
+import { installRelease, releaseSource } from './release-build.ts';
+import { PREVIOUS_RELEASE, RELEASES, releaseNamed } from './releases.ts';
 
 test('an unknown release is refused, with the known ones', () => {
   for (const name of ['', 'a', '0.0']) assert.throws(() => releaseNamed(name), /one of 0.1, 0.2/);
@@ -21,11 +21,16 @@ test('the releases are listed oldest first, and this build is newer than all of 
   assert.equal(versions, [...new Set(versions)].sort(compare));
 });
 
-test('a commit that the clone lacks is an error that names the fix', async () => {
-  const release = { version: '0.0', commit: '1'.repeat(40) };
-  const outcome = await installRelease(release, tempDir()).catch(String);
-  assert.match(outcome, 'cannot read release 0.0 from the git history');
-  assert.match(outcome, 'git fetch --unshallow');
+test('a commit that the clone lacks is an error that names the fix', () => {
+  assert.throws(
+    () => installRelease({ version: '0.0', commit: '1'.repeat(40) }, tempDir()),
+    /cannot read release 0.0 from the git history.*git fetch --unshallow/s,
+  );
+});
+
+test('--from accepts no release but the previous one', () => {
+  assert.is(releaseSource(PREVIOUS_RELEASE.version), PREVIOUS_RELEASE);
+  assert.throws(() => releaseSource(RELEASES.at(-2)!.version), /--from accepts/);
 });
 
 test.run();

@@ -1,4 +1,4 @@
-// The releases that this build must stay compatible with.
+// The releases whose stored data this build must open, and the commits that recorded their fixtures.
 
 export interface Release {
   /** Not a decimal number: 0.10 follows 0.9. For the order of releases, use their index in the list. */
@@ -20,6 +20,9 @@ export const RELEASES: readonly Release[] = [
   { version: '0.9', commit: 'c869cc742d823fc09124e7d18cee9dc418df5110' },
   { version: '0.10', commit: '553cd1e89098dccc2cc4e55c32311671983b941f' },
 ];
+
+/** The only release whose programs must work with this build. */
+export const PREVIOUS_RELEASE: Release = RELEASES.at(-1)!;
 
 const SHORT_COMMIT_LENGTH = 7;
 

@@ -1,4 +1,4 @@
-// Upgrades a cluster from an earlier release to this build, node by node, under client load.
+// Upgrades a cluster from the previous release to this build, node by node, under client load.
 // Invariant: each node is taken out of the balancer before it is stopped, so no client's
 // connection breaks.
 

@@ -9,9 +9,16 @@ import type { Json } from '../../../core/lib/json.ts';
 import { startTokenIssuer } from '../../rig/token-issuer.ts';
 import { DEVICES_FILE } from '../devices.ts';
 import { saveDump } from '../dump.ts';
-import { Fixture } from '../fixture.ts';
-import { EXAMPLE_CONFIG, listInterface } from '../interface.ts';
-import { type FixtureCluster, PORTS, untilAgreed, VIEWS, withCluster } from '../nodes.ts';
+import { EXAMPLE_CONFIG, Fixture } from '../fixture.ts';
+import { listInterface } from '../interface.ts';
+import {
+  DATABASE_SERVERS,
+  type FixtureCluster,
+  PORTS,
+  untilAgreed,
+  VIEWS,
+  withCluster,
+} from '../nodes.ts';
 import { PEOPLE_FILE } from '../people.ts';
 import { runClients } from './clients.ts';
 import { configOf, PASSWORD_FILE, TOKEN_ISSUER, WORKLOAD_DOMAIN } from './config.ts';
@@ -31,7 +38,7 @@ const SHARED_CA_FILES = ['key.pem', 'cert.pem', 'root.pem', 'log-key.pem'];
 const OPERATOR_FILES = ['token.txt', 'log-anchor.pem', 'log-anchor.pem.seen', 'node2.backup'];
 
 export function recordFixture({ directory }: Fixture): Promise<void> {
-  return withCluster(async (cluster) => {
+  return withCluster(DATABASE_SERVERS, async (cluster) => {
     const draft = new Fixture(join(cluster.testbed.directory, 'fixture'));
     mkdirSync(draft.directory);
     // A node requests the issuer's keys when it starts.
