@@ -5,8 +5,9 @@
 import { isJournalStream } from '../io/log.ts';
 import type { Context } from './cli/command.ts';
 import { widthOf } from './cli/layout.ts';
-import { programVersion, runCommandLine } from './cli/run.ts';
+import { runCommandLine } from './cli/run.ts';
 import { terminal } from './cli/terminal.ts';
+import { programVersion } from './cli/version.ts';
 import { COMMANDS, hostProof, previewCa } from './commands.ts';
 import { FEATURES } from './features.ts';
 import { listenForSignals } from './host/signals.ts';

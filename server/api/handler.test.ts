@@ -4,8 +4,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { until } from '../../tools/rig/until.ts';
+import { programVersion } from '../cli/version.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
+import { releaseOf } from './release.ts';
 
 const JSON_TYPE = { 'Content-Type': 'application/json' };
 
@@ -62,6 +64,16 @@ test('every rejection says what is wrong and what to do, for any caller', async 
     assert.is(reply.status, status, what);
     assert.ok(reply.body['error'].length > 8 && reply.body['fix'].length > 8, what);
   }
+});
+
+test('a command of another release is refused, and changes nothing', async () => {
+  const body = '{"name":"probe","role":"auditor"}';
+  const create = (release: string) => post(`/admin/operators?commandVersion=${release}`, body);
+  const own = releaseOf(programVersion());
+  const refused = await create('9.0.0');
+  assert.equal([refused.status, refused.body['field']], [400, 'commandVersion']);
+  assert.is(refused.body['error'], `the node runs akamu ${own}, but this command is akamu 9.0.0`);
+  assert.is((await create(own)).status, 200, 'the name must still be free');
 });
 
 test('an unknown admin route is not found, and a wrong method is rejected', async () => {

@@ -16,6 +16,7 @@ import { isEncrypted, isForged, isLocalConnection, queryString } from './caller.
 import { ALLOWED, DRY_RUN } from './dry-run.ts';
 import { UNREACHABLE_HEADER, UNREACHABLE_NAMES_HEADER, WARNING_HEADER } from './headers.ts';
 import type { Refusals } from './refusals.ts';
+import { explainOtherRelease, RELEASE_PARAMETER, releaseOf } from './release.ts';
 import {
   ANONYMOUS,
   type Authenticated,
@@ -118,8 +119,12 @@ export class OperatorRoutes {
       const call = { ...found, caller, message, unreachable };
       const denied = await this.#authorize(call);
       if (denied !== undefined) return denied;
-      if (queryString(message) === DRY_RUN) return ALLOWED;
-      let response = await this.#run(call, bytes, queryString(message));
+      const query = new URLSearchParams(queryString(message));
+      const otherRelease = checkRelease(query, this.#server.version);
+      if (otherRelease !== undefined) return otherRelease;
+      query.delete(RELEASE_PARAMETER);
+      if (query.toString() === DRY_RUN) return ALLOWED;
+      let response = await this.#run(call, bytes, query);
       if (unreachable.size > 0) {
         const names = [...unreachable.values()].map(encodeURIComponent);
         response = withHeader(response, UNREACHABLE_HEADER, [...unreachable.keys()].join(' '));
@@ -154,10 +159,11 @@ export class OperatorRoutes {
     const request: LocalApi['request'] = async (method, target) => {
       const [path = '', ...search] = target.split('?');
       const found = this.#router(path).find(({ route }) => route.method === method)!;
+      const query = new URLSearchParams(search.join('?'));
       const call = { ...found, caller, message, unreachable, hasSynced };
       const result =
         (await this.#authorize(call)) ??
-        (method === 'GET' ? await this.#run(call, NOTHING, search.join('?')) : ALLOWED);
+        (method === 'GET' ? await this.#run(call, NOTHING, query) : ALLOWED);
       assert('ok' in result, 'a route that a console page reads must return a result, not a file');
       hasSynced ||= result.ok && method === 'GET' && found.route.syncsFirst !== false;
       const warning = result.ok ? await this.#warning(found.route) : undefined;
@@ -191,9 +197,9 @@ export class OperatorRoutes {
     return refused;
   }
 
-  async #run(call: Call, bytes: Uint8Array, search: string): Promise<Answer> {
+  async #run(call: Call, bytes: Uint8Array, query: URLSearchParams): Promise<Answer> {
     try {
-      const request = this.#parse(call, bytes, search);
+      const request = this.#parse(call, bytes, query);
       const unreachable = call.hasSynced
         ? []
         : await syncFor(call.route, request.query, this.#view());
@@ -214,7 +220,7 @@ export class OperatorRoutes {
   #parse(
     { route, params, caller, message }: Call,
     bytes: Uint8Array,
-    search: string,
+    query: URLSearchParams,
   ): RouteRequest {
     const view = this.#view;
     // The local operator has no ID, and is on this host by definition.
@@ -223,7 +229,7 @@ export class OperatorRoutes {
     return {
       caller,
       params: Object.fromEntries([...params].map(([name, text]) => [name, decode(text)])),
-      query: readQuery(route.query, new URLSearchParams(search)),
+      query: readQuery(route.query, query),
       body: readBody(route.body, bytes.length === 0 ? undefined : parse(bytes)),
       server: this.#server,
       message,
@@ -241,6 +247,14 @@ export class OperatorRoutes {
 function checkTransport(message: IncomingMessage): Refusal | undefined {
   if (isForged(message)) return FORGED;
   return isLocalConnection(message) || isEncrypted(message) ? undefined : HTTPS_REQUIRED;
+}
+
+/** Rejects a command of another release. Other clients name none. */
+function checkRelease(query: URLSearchParams, version: string): Refusal | undefined {
+  const command = query.get(RELEASE_PARAMETER);
+  if (command === null || command === releaseOf(version)) return undefined;
+  const { problem, fix } = explainOtherRelease(releaseOf(version), command);
+  return refusal('invalid_request', problem, fix, { field: RELEASE_PARAMETER });
 }
 
 function decode(text: string): string {

@@ -31,8 +31,6 @@ export type Infer<S> = S extends Schema<infer T> ? T : never;
 
 export interface Optional<T = unknown> {
   readonly optional: Schema<T>;
-  /** This release always sends the member. */
-  readonly isRequired?: true;
 }
 
 /** One schema for each member of `T`, so adding a member to `T` breaks the build until it has one. */
@@ -109,9 +107,7 @@ export function object<T = never, M = Members<T>>(
     name,
     'optional' in each ? each.optional : each,
   ]);
-  const required = entries
-    .filter(([, each]) => !('optional' in each) || each.isRequired)
-    .map(([name]) => name);
+  const required = entries.filter(([, each]) => !('optional' in each)).map(([name]) => name);
   return {
     title,
     description,
@@ -150,11 +146,6 @@ export function nullable<T>(schema: Schema<T>, description?: string): Schema<T |
 /** The member can be absent. */
 export function optional<T>(schema: Schema<T>): Optional<T> {
   return { optional: schema };
-}
-
-/** The member is always present, unless the CLI calls a server of an earlier release. */
-export function addedLater<T>(schema: Schema<T>): Optional<T> {
-  return { optional: schema, isRequired: true };
 }
 
 /** A response that is not JSON, such as `download('text/csv', 'One row per certificate.')`. */

@@ -9,8 +9,9 @@ import { exampleConfig } from '../config/example.ts';
 import { SCHEMA } from '../testing/config.ts';
 import type { Context as CommandContext } from './command.ts';
 import { messageText } from './layout.ts';
-import { programVersion, runCommandLine } from './run.ts';
+import { runCommandLine } from './run.ts';
 import { type CommandRun, ignoredOptions, runCommand } from './testing/command.ts';
+import { programVersion } from './version.ts';
 
 interface Context {
   before: string;

@@ -3,10 +3,8 @@
 // prints a reason.
 
 import { existsSync, statSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { ExplainedError, toExplanation } from '../../core/lib/explanation.ts';
 import { describeError, OperatorError } from '../../io/operator-error.ts';
-import { packageVersion } from '../../io/package-version.ts';
 import { wasPasswordRead } from '../../io/pki/signer/password.ts';
 import { problemText } from '../../io/problem-text.ts';
 import { renderErrors } from '../config/error.ts';
@@ -138,8 +136,4 @@ export function reportFailure(words: readonly string[], error: unknown, context:
       ? renderErrors(error.errors, 'error', context.widths?.stderr)
       : errorText(words, error, context),
   );
-}
-
-export function programVersion(): string {
-  return packageVersion(fileURLToPath(new URL('../../../', import.meta.url)));
 }

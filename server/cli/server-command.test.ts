@@ -8,6 +8,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { NODE_A } from '../features/cluster/testing/status.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
 
 const EVIL = 'a\u001b[31mb\nready yes\u009b\u202e';
@@ -41,18 +42,7 @@ test('server responses are escaped in both text and JSON output', async () => {
     ],
     [['revoke', 'ab'], { serial: EVIL, names: [EVIL], reason: 0, revokedMs: 0, changed: false }],
     [['reload'], { ok: true, file: EVIL, changed: { [`log.${EVIL}`]: EVIL }, needRestart: [EVIL] }],
-    [
-      ['cluster', 'status'],
-      {
-        node: EVIL,
-        url: EVIL,
-        ready: false,
-        reason: EVIL,
-        members: [],
-        strangers: [],
-        removed: [],
-      },
-    ],
+    [['cluster', 'status'], { ...NODE_A, node: EVIL, url: EVIL, ready: false, reason: EVIL }],
   ];
   for (const [args, body] of answers) {
     const { out, err } = await akamuAt(answering(200, body), args);
@@ -76,10 +66,11 @@ test('a response without the expected member fails the command', async () => {
 
 test('arguments and options reach the path, the query or the body of the route', async () => {
   const requests = {
-    'eab revoke a/b?': 'POST /admin/eab/a%2Fb%3F/revoke {}',
+    'eab revoke a/b?': 'POST /admin/eab/a%2Fb%3F/revoke?RELEASE {}',
     'eab create --shared --grant a,b --grant c':
-      'POST /admin/eab {"shared":true,"grants":["a","b","c"]}',
-    'cert list --not-renewed --name a&b': 'GET /admin/certs?name=a%26b&notRenewed=true&limit=50 ',
+      'POST /admin/eab?RELEASE {"shared":true,"grants":["a","b","c"]}',
+    'cert list --not-renewed --name a&b':
+      'GET /admin/certs?RELEASE&name=a%26b&notRenewed=true&limit=50 ',
   };
   for (const [line, expected] of Object.entries(requests)) {
     let received = '';
@@ -88,7 +79,21 @@ test('arguments and options reach the path, the query or the body of the route',
       response.end('{}');
     });
     await akamuAt(server, line.split(' '));
-    assert.is(received, expected);
+    assert.is(received.replace(/commandVersion=[\d.]+/, 'RELEASE'), expected);
+  }
+});
+
+test("a node's refusal of this release fails the command, even where a 400 is expected", async () => {
+  const refusals = {
+    '0.10 or older': { error: 'unknown query parameter "commandVersion"' },
+    '9.0.0': { error: 'the node runs akamu 9.0.0, but this command is', field: 'commandVersion' },
+  };
+  for (const [release, refusal] of Object.entries(refusals)) {
+    for (const line of ['status', 'cert list --ca lab', 'cluster rekey --yes']) {
+      const { code, err } = await akamuAt(answering(400, refusal), line.split(' '));
+      assert.is(code, 1, line);
+      assert.match(err, `the node runs akamu ${release}, but this command is`);
+    }
   }
 });
 

@@ -24,7 +24,7 @@ export interface SharedValue {
   readonly key: string;
   readonly values: readonly string[];
   readonly description: string;
-  readonly isDefault?: boolean;
+  readonly isDefault: boolean;
 }
 
 /** The settings that all nodes must share, as a flat list. Secret ones are left out altogether. */

@@ -163,6 +163,8 @@ function answers(t: string): readonly unknown[] {
     },
     ...{ chain: [x509], crl: endpoint, ocsp: endpoint, rootUrl: t, rootCrlUrl: t },
     otherKeys: [{ id: t, state: t, crlUrl: t, certificate: x509 }],
+    subordinates: [],
+    warnings: [t],
   };
   const certificate = { ...common, serial: t, ca: t, reason: t, renewed: true, order: t, key: t };
   const account = { ...common, contact: [t], binding: t, thumbprint: t, certificates: 1 };
@@ -407,8 +409,8 @@ test("a finding's code is apart from its title, and only its own command can be 
   const card = (fix: string, command: string | null): string => {
     const about = { code: 'some-code', severity: 'error', subject: null, page: null } as const;
     const details = ['A client says: akamu node remove a'];
-    const findings = [{ ...about, message: 'Title', details, fix, command }];
-    return findingsCard({ findings }, 0).markup;
+    const findings = [{ ...about, message: 'Title', details, fix, command, asOfMs: null }];
+    return findingsCard({ findings, asOfMs: null, unfinishedChecks: 0 }, 0).markup;
   };
   const copied = (markup: string) => [...markup.matchAll(/data-copy="(.*?)"/g)].map(([, it]) => it);
   assert.match(card('wait', null), /<h3>Title<\/h3>.*Code: <code>some-code</s);

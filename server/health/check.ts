@@ -104,13 +104,13 @@ type Definition<Code extends string> =
   | (Check<Code> & { readonly needs?: undefined })
   | (Check<Code, RunningContext> & { readonly needs: 'running' | 'ready' });
 
-/** A node's name, or its ID if it has none. A server of an earlier release sends no names. */
-export function nodeName(names: NodeNames | undefined, node: string): string {
-  return names?.[node] ?? node;
+/** A node's name, or its ID if it has none. */
+export function nodeName(names: NodeNames, node: string): string {
+  return names[node] ?? node;
 }
 
 /** The command that removes a node. `names` has the ID itself where a name would be ambiguous. */
-export function removalCommand(names: NodeNames | undefined, node: string): string {
+export function removalCommand(names: NodeNames, node: string): string {
   return `akamu node remove ${shellOperand(nodeName(names, node))}`;
 }
 

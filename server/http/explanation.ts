@@ -1,5 +1,4 @@
 // Sends the parts of a warning beside its text, so that a command can lay it out.
-// Older servers send only the text.
 
 import { unescape as percentDecode } from 'node:querystring';
 import { type Explanation, explanationText } from '../../core/lib/explanation.ts';

@@ -25,7 +25,7 @@ test('every code of a finding is named by a test', () => {
 });
 
 test('a node ID that starts with a dash is not printed as an option', () => {
-  assert.is(removalCommand(undefined, '-Ab'), 'akamu node remove -- -Ab');
+  assert.is(removalCommand({}, '-Ab'), 'akamu node remove -- -Ab');
 });
 
 test.run();

@@ -8,7 +8,7 @@ import { caById } from '../../core/features/ca/policy.ts';
 import { drain, endKeepAlive } from '../../io/http/listen.ts';
 import { Refusals } from '../api/refusals.ts';
 import type { ServerSide } from '../api/route.ts';
-import { programVersion } from '../cli/run.ts';
+import { programVersion } from '../cli/version.ts';
 import { openConsole } from '../console/console.ts';
 import { unlinkDisabled } from '../console/page.ts';
 import { underBasePath } from '../features/acme/http/base-path.ts';

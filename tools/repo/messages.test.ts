@@ -21,7 +21,6 @@ const PROBLEM_ROLE =
 /** Second clauses that describe the problem further. Any other belongs in `fix`. */
 const NOT_FIXES = [
   '; no file was written',
-  '; it may be running another version',
   '; «cause»',
   '; a new one is encrypted',
   'from an earlier restore is in the way',

@@ -165,7 +165,7 @@ export function fieldName(key: string): string {
   return key.replace(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
 }
 
-/** A list as shown and sent: a lone item is a plain string if allowed, as in older versions. */
+/** A list as shown and sent: a lone item is a plain string if allowed. */
 export function asWritten(setting: Leaf, value: unknown): unknown {
   const isSingle = 'orSingle' in setting && Array.isArray(value) && value.length === 1;
   return isSingle ? value[0] : value;

@@ -1,6 +1,6 @@
 // The encrypted part of a backup: the CA files, the config file and the other files that it names.
 // Invariant: it never holds the key password, an operator's key or the issuance log's votes. Names
-// start with a CA's ID, `.log/` or `.cluster/`, because earlier releases reject any others.
+// start with a CA's ID, `.log/` or `.cluster/`.
 
 import { randomBytes, scryptSync } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';

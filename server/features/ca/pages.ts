@@ -80,7 +80,7 @@ ${pemLink('Download chain', `${id}-chain.pem`, pem)}`;
   });
   return html`${heading(ca.name, { parent: ['/cas', 'Certificate authorities'], actions })}
 ${renderDetails([
-  ['Needs attention', ca.warnings?.join('. ') ?? ''],
+  ['Needs attention', ca.warnings.join('. ')],
   ['ACME directory URL', copyable(ca.directoryUrl, 'directory URL')],
   ['CRL', endpointOf(ca.crl, 'CRL URL')],
   ['OCSP', endpointOf(ca.ocsp, 'OCSP URL')],
@@ -92,7 +92,7 @@ ${renderDetails([
   ['Default lifetime', pluralize(ca.validityDays, 'day')],
   ['Version', `Akamu ${ca.version}`],
 ])}
-${links}${others}${subordinatesSection(ca.subordinates ?? [], nowMs)}`;
+${links}${others}${subordinatesSection(ca.subordinates, nowMs)}`;
 }
 
 function subordinatesSection(

@@ -1,7 +1,7 @@
 // How a CA is stored: the pseudo-IDs of its replicated files, and its entries in a node's metadata.
 // See docs/internals/reference/ca.md.
-// Invariant: no other file spells these names. They never change, because earlier releases and
-// backups use them.
+// Invariant: no other file spells these names. They never change, because databases and
+// backups have them.
 // Never here: database access (stored.ts), or the kinds of record (core/features/ca).
 
 import { hash } from 'node:crypto';

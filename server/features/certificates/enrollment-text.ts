@@ -64,9 +64,8 @@ function personAccess(person: WorkloadAccess): readonly string[] {
   ];
 }
 
-/** A server of an earlier release sends only the token's members, and only after a deactivation. */
 function workloadAccess(workload: WorkloadAccess): readonly string[] {
-  const { account, profile, subject, isActive, canEnroll, profiles = [profile] } = workload;
+  const { account, profile, subject, isActive, canEnroll, profiles } = workload;
   const state = canEnroll
     ? `The workload can still enroll again with any token that [tokens.${profile}] accepts.`
     : `The workload cannot enroll with the profile "${profile}" while this node has no [tokens.${profile}] for its issuer.`;

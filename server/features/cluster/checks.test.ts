@@ -225,9 +225,8 @@ test('without a majority no node is blamed, and a long list shows only what diff
 
 test('peers do not advise removing a node that has yielded to a copy', () => {
   const reasons = { [PEER_B.url]: `the peer returned HTTP 503: not ready: ${DUPLICATE_REASON}` };
-  const released = { ...withPeer({ reachable: false }), reasons };
   const unknown = { members: [], strangers: [PEER_B.url], reasons };
-  for (const status of [withPeer({ reachable: false, hasCopy: true }), released, unknown]) {
+  for (const status of [withPeer({ reachable: false, hasCopy: true }), unknown]) {
     const { fix, command } = findingsOf(status)[0]!;
     assert.match(fix, 'run only one copy');
     assert.is(command, undefined);

@@ -126,7 +126,7 @@ export function withoutValues(drift: SettingDrift): SettingDrift {
   return { ...drift, groups: groups.map(({ nodes }) => ({ nodes, value: null })) };
 }
 
-/** A node that does not announce the setting, such as one of an earlier release, is in no group. */
+/** A node that does not announce the setting is in no group. */
 function groupsOf(membership: MembershipView, { setting }: Drift): readonly Group[] {
   const groups = new Map<string, string[]>();
   for (const node of [membership.self.node, ...membership.peers.toSorted()]) {

@@ -4,6 +4,7 @@
 
 import { REFUSALS } from '../../../core/channel/refusal.ts';
 import { type Explained, withContext } from '../../../core/lib/explanation.ts';
+import { isJsonObject } from '../../../core/lib/json.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
 import { concludeJoinRequest, makeJoinRequest } from '../../../io/peer/channel/join-config.ts';
@@ -30,12 +31,8 @@ const SAME_MACHINE = {
 /** The cluster was rekeyed after this machine's copy of the secret was made. */
 export class OutdatedJoinError extends OperatorError {}
 
-/** Every version serves this path, and returns 405 for a POST without logging it. */
-const KNOWN_PATH = '/admin/gossip/status';
-
 export interface JoinConfig extends JoinRoute {
-  /** Undefined if the node is too old to support the request. */
-  readonly settings: JoinSettings | undefined;
+  readonly settings: JoinSettings;
 }
 
 /** Rejects with an OperatorError that names the fix. */
@@ -45,16 +42,14 @@ export async function fetchJoinConfig(
   tls: ClientTls,
 ): Promise<JoinConfig> {
   const client = new PeerClient(tls);
-  const post = async (path: string, body: Uint8Array): Promise<PeerResponse> => {
-    const { type, maxBytes, timeoutMs } = GOSSIP_PATHS.settings;
-    const headers = { 'Content-Type': type };
-    return client.post({ url, path, headers, body, timeoutMs, maxBytes }).catch((error) => {
-      throw new OperatorError({ problem: `${url}: ${(error as Error).message}`, fix: UNREACHED });
-    });
-  };
   try {
     const joinRequest = makeJoinRequest(clusterSecret);
-    const answer = await post(GOSSIP_PATHS.settings.path, joinRequest);
+    const { path, type, maxBytes, timeoutMs } = GOSSIP_PATHS.settings;
+    const headers = { 'Content-Type': type };
+    const request = { url, path, headers, body: joinRequest, timeoutMs, maxBytes };
+    const answer = await client.post(request).catch((error) => {
+      throw new OperatorError({ problem: `${url}: ${(error as Error).message}`, fix: UNREACHED });
+    });
     if (answer.status === REFUSALS.secret.status) {
       throw new OutdatedJoinError({
         problem: 'this machine has an outdated cluster secret',
@@ -65,15 +60,11 @@ export async function fetchJoinConfig(
     const ownAddress = stableAddress(own);
     const reason = refusalIn(answer) ?? (own === peer ? SAME_MACHINE : undefined);
     if (reason !== undefined) throw new OperatorError(withContext(url, reason));
-    if (answer.status === 200) {
-      const settings = readJoinSettings(url, () =>
-        concludeJoinRequest(clusterSecret, joinRequest, answer.body),
-      );
-      return { url, ownAddress, settings };
-    }
-    const known = await post(KNOWN_PATH, new Uint8Array());
-    if (known.status === 405) return { url, ownAddress, settings: undefined };
-    throw new OperatorError(withContext(url, NO_NODE));
+    if (answer.status !== 200) throw new OperatorError(withContext(url, NO_NODE));
+    const settings = readJoinSettings(url, () =>
+      concludeJoinRequest(clusterSecret, joinRequest, answer.body),
+    );
+    return { url, ownAddress, settings };
   } finally {
     client.close();
   }
@@ -83,7 +74,7 @@ export async function fetchJoinConfig(
 function refusalIn({ status, headers, body }: PeerResponse): Explained | undefined {
   if (status === 200) return undefined;
   const words = printable(body.toString('utf8', 0, 200).split('\n', 1)[0]!);
-  // A single node of any release sends no header that marks it as Akamu.
+  // A single node sends no header that marks it as Akamu.
   if (words.startsWith('this node')) return `it responded: ${words}`;
   if (headers[NODE_ID_HEADER.toLowerCase()] === undefined) return undefined;
   if (status !== 404) return `it returned HTTP ${status}: ${words}`;
@@ -97,10 +88,13 @@ function readJoinSettings(url: string, read: () => unknown): JoinSettings {
   try {
     const settings = read() as JoinSettings;
     const areIds = settings.cas.every(({ id }) => checkFormat('ca-id', id) === undefined);
-    if (areIds && Array.isArray(settings.urls) && typeof settings.settings === 'object')
-      return settings;
+    const tables = [settings.settings, settings.attestationRoots, settings.jwksFiles];
+    if (areIds && Array.isArray(settings.urls) && tables.every(isJsonObject)) return settings;
   } catch {
     // Reported below.
   }
-  throw new OperatorError(`${url}: the response is not from a node of this CA`);
+  throw new OperatorError({
+    problem: `${url}: the response is not from a node of this CA`,
+    fix: 'check the URL, and that the node runs this version',
+  });
 }

@@ -33,14 +33,6 @@ export interface PathMapping {
 
 const CA_FOLDER = 'data/ca';
 
-/** Used when the node sends no settings. The operator must fill in `base_url`. */
-export const UNKNOWN: JoinSettings = {
-  settings: { base_url: '' },
-  cas: [{ id: 'default', isDefault: true, key: '', cert: '', root: null }],
-  hasOwnTls: false,
-  urls: [],
-};
-
 /** The issuance log key's path on this machine. It is the default, so it needs no setting. */
 export const LOCAL_LOG_KEY: string = `${CA_FOLDER}/${LOG_KEY_NAME}`;
 
@@ -57,7 +49,7 @@ export function localCaPaths({ id, isDefault }: Pick<CaLocations, 'id' | 'isDefa
 
 /** The files of each `[attestation]` setting that lists any roots. */
 export function attestationRootPaths({
-  attestationRoots = {},
+  attestationRoots,
 }: SharedSettings): readonly (readonly [setting: string, places: readonly PathMapping[]])[] {
   return ATTESTATION_FORMATS.flatMap((format) => {
     const mappings = (attestationRoots[format] ?? []).map((there, index) => {
@@ -68,7 +60,7 @@ export function attestationRootPaths({
 }
 
 /** The `jwks_file` of each `[tokens]` section that has one. */
-export function jwksPaths({ jwksFiles = {} }: SharedSettings): ReadonlyMap<string, PathMapping> {
+export function jwksPaths({ jwksFiles }: SharedSettings): ReadonlyMap<string, PathMapping> {
   const mappings = Object.entries(jwksFiles).map(([profile, there], index) => {
     return [profile, { here: `data/tokens/jwks-${index + 1}.json`, there }] as const;
   });

@@ -33,7 +33,7 @@ export function withRestartGrace(
     if (restart.sinceStartMs >= settleMs) return member;
     if (blocked) return { ...member, reachable: reachable || hasResponded, blocked: null };
     // A node can get ready while its first sync with a member is still in flight.
-    const isUntried = reachable === null && status.reasons?.[member.url] === undefined;
+    const isUntried = reachable === null && status.reasons[member.url] === undefined;
     // A rebuilt node's former identity is about to be recorded as replaced.
     return isUntried || member.url === status.url ? { ...member, reachable: true } : member;
   });

@@ -37,12 +37,12 @@ export type CaLocations = {
 export type SharedSettings = {
   readonly settings: JsonObject;
   readonly cas: readonly CaLocations[];
-  /** The path of the issuance log's key. Absent if there is none, and from legacy peers. */
+  /** The path of the issuance log's key. Absent if there is none. */
   readonly logKey?: string;
-  /** The paths of the attestation roots, by format. Absent from legacy peers. */
-  readonly attestationRoots?: { readonly [format: string]: readonly string[] };
-  /** The paths of the token issuers' keys, by profile. Absent from legacy peers. */
-  readonly jwksFiles?: { readonly [profile: string]: string };
+  /** The paths of the attestation roots, by format. */
+  readonly attestationRoots: { readonly [format: string]: readonly string[] };
+  /** The paths of the token issuers' keys, by profile. */
+  readonly jwksFiles: { readonly [profile: string]: string };
   /** Whether its listener uses an operator-supplied TLS certificate. */
   readonly hasOwnTls: boolean;
 };
@@ -130,7 +130,6 @@ function section(keys: SettingTable, fields: Fields, usual: Fields): JsonObject 
   return shown;
 }
 
-/** An older node does not know every setting that has a default. */
 function defaultsOf(keys: SettingTable): Fields {
   const leaves = Object.entries(keys) as [string, Partial<Leaf>][];
   return Object.fromEntries(leaves.map(([key, leaf]) => [fieldName(key), leaf.default]));

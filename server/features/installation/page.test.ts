@@ -61,7 +61,7 @@ test('every section with a shared setting has a title', () => {
     });
   for (const section of sectionsOf(SCHEMA.keys, [])) {
     const { markup } = settingsPage({
-      shared: [{ section, key: 'k', values: [], description: '' }],
+      shared: [{ section, key: 'k', values: [], description: '', isDefault: false }],
     });
     assert.match(markup, /<summary>[A-Z]/, `[${section}] must have a title`);
   }

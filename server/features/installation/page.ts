@@ -41,7 +41,7 @@ const TITLES: readonly (readonly [section: RegExp, title: string])[] = [
   [/^tokens\.(.+)$/, 'Tokens or logins for profile “$1”'],
 ];
 
-export function settingsPage({ shared = [] }: { readonly shared?: readonly SharedValue[] }): Html {
+export function settingsPage({ shared }: { readonly shared: readonly SharedValue[] }): Html {
   const changed = shared.filter(({ isDefault }) => !isDefault);
   const unchanged = shared.filter(({ isDefault }) => isDefault);
   const fix = html`To change one, edit the config file on every node and run: ${renderCommand('akamu reload')}`;

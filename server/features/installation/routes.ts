@@ -22,13 +22,13 @@ const SHARED_VALUE = s.object<SharedValue>(
     key: s.text('Name of the setting.'),
     values: s.texts('Its value as text, or the items of a list.'),
     description: s.text('What the setting does.'),
-    isDefault: s.addedLater(s.flag('True if it has its default value.')),
+    isDefault: s.flag('True if it has its default value.'),
   },
 );
 
 const CONFIG = s.object('Config', 'The active configuration.', {
   config: s.map(true, 'All settings, including defaults, named as in the config file.'),
-  shared: s.addedLater(s.list(SHARED_VALUE, 'The shared settings, except secret ones.')),
+  shared: s.list(SHARED_VALUE, 'The shared settings, except secret ones.'),
   sqlite: s.optional(SQLITE),
 });
 

@@ -28,7 +28,7 @@ export const LOG_PAGES: readonly ConsolePage[] = [
 const REFRESH_SECS = 5;
 const TITLE = 'Issuance log';
 
-function logPage(status: LogStatus | NoLog, viewer: Viewer, cluster?: { names?: NodeNames }): Html {
+function logPage(status: LogStatus | NoLog, viewer: Viewer, cluster?: { names: NodeNames }): Html {
   if (!status.isOn && status.fault !== null) {
     return html`${heading(TITLE, { lead: 'The log is paused on this node, and resumes once the problem below is fixed. Certificates are still being issued.' })}
 <p class="notice">${status.fault}</p>`;

@@ -28,7 +28,7 @@ export const COSIGNER = s.object('LogCosigner', 'An external cosigner of the log
   url: s.text('Cosigner URL.'),
   size: s.integer('Largest log size that it has cosigned since this node started.'),
   reason: s.nullable(s.text('Why the last cosigning request failed.')),
-  isAhead: s.addedLater(s.flag('True if it has seen more of the log than this node.')),
+  isAhead: s.flag('True if it has seen more of the log than this node.'),
 });
 
 const MATCH = s.object('LogMatch', 'A certificate and its position in the log.', {

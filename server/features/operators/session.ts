@@ -41,8 +41,7 @@ export function openSession(key: Uint8Array, sealed: string): Session | undefine
   const text = sealed.slice(0, end);
   const [mac, own] = [sealed.slice(end + 1), macOf(key, text)].map((each) => Buffer.from(each));
   if (mac!.length !== own!.length || !timingSafeEqual(mac!, own!)) return undefined;
-  // Earlier releases leave out the time of the login.
-  const [operator = '', mark = '', since, used, login = since] = text.split('.');
+  const [operator = '', mark = '', since, used, login] = text.split('.');
   return { operator, mark, sinceMs: Number(since), usedMs: Number(used), loginMs: Number(login) };
 }
 

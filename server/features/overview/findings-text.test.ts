@@ -10,8 +10,10 @@ import { countedAt } from './stats.ts';
 
 const NOON = Date.UTC(2027, 0, 31, 12);
 
+const CURRENT = { asOfMs: null, unfinishedChecks: 0 };
+
 function findingWith(parts: Partial<ShownFinding>): ShownFinding {
-  const absent = { subject: null, command: null, page: null, details: [] };
+  const absent = { subject: null, command: null, page: null, details: [], asOfMs: null };
   return { code: 'x', severity: 'warning', message: 'X', fix: 'fix it', ...absent, ...parts };
 }
 
@@ -30,15 +32,17 @@ test('a shortened list says how many are left out, including those that the chec
 test('a finding from an earlier run is dated, and so is the absence of findings', () => {
   assert.equal(detailLines(findingWith({ asOfMs: null })), []);
   assert.equal(detailLines(findingWith({ asOfMs: NOON })), ['As of 2027-01-31 12:00:00 UTC.']);
-  assert.is(coverageText({}), undefined);
-  assert.is(coverageText({ unfinishedChecks: 1 }), 'still waiting for 1 slow check');
+  assert.is(coverageText(CURRENT), undefined);
+  assert.is(coverageText({ asOfMs: null, unfinishedChecks: 1 }), 'still waiting for 1 slow check');
   const card = findingsCard({ findings: [], asOfMs: NOON, unfinishedChecks: 0 }, NOON);
   assert.match(JSON.stringify(card), 'Slow checks as of 2027-01-31 12:00:00 UTC.');
 });
 
 test('a degraded cluster without an error is explained', () => {
   const isExplained = (findings: ShownFinding[] | undefined, verdict?: string) =>
-    findingsCard(findings && { findings }, NOON, verdict).markup.includes('has just stopped');
+    findingsCard(findings && { ...CURRENT, findings }, NOON, verdict).markup.includes(
+      'has just stopped',
+    );
   assert.ok(isExplained([], 'degraded'));
   assert.ok(isExplained([findingWith({})], 'degraded'));
   assert.not.ok(isExplained([findingWith({ severity: 'error' })], 'degraded'));
@@ -49,12 +53,15 @@ test('a degraded cluster without an error is explained', () => {
 test('the console folds advice away, but never a warning', () => {
   const advice = findingWith({ severity: 'advice', message: 'Back up' });
   const findings = [findingWith({ message: 'Renew' }), advice];
-  assert.match(findingsCard({ findings }, NOON).markup, /1 warning.*Renew/s);
-  assert.not.match(findingsCard({ findings }, NOON).markup, /Back up|<details/);
-  assert.match(findingsCard({ findings: [advice] }, NOON).markup, 'good">no errors or warnings');
-  assert.match(adviceCard({ findings })!.markup, /^<details class="[^"]*">.*Back up/s);
-  assert.not.match(adviceCard({ findings })!.markup, 'Renew');
-  assert.is(adviceCard({ findings: [findings[0]!] }), undefined);
+  assert.match(findingsCard({ ...CURRENT, findings }, NOON).markup, /1 warning.*Renew/s);
+  assert.not.match(findingsCard({ ...CURRENT, findings }, NOON).markup, /Back up|<details/);
+  assert.match(
+    findingsCard({ ...CURRENT, findings: [advice] }, NOON).markup,
+    'good">no errors or warnings',
+  );
+  assert.match(adviceCard({ ...CURRENT, findings })!.markup, /^<details class="[^"]*">.*Back up/s);
+  assert.not.match(adviceCard({ ...CURRENT, findings })!.markup, 'Renew');
+  assert.is(adviceCard({ ...CURRENT, findings: [findings[0]!] }), undefined);
 });
 
 test("the last backup's age is shown, unless the server does not know it", () => {
@@ -64,8 +71,8 @@ test("the last backup's age is shown, unless the server does not know it", () =>
     [undefined, null, lastBackupMs, NOON + 5].map((atMs) => backupText(atMs, NOON)),
     [undefined, 'none recorded', threeDays, '1 second ago'],
   );
-  assert.match(findingsCard({ findings: [], lastBackupMs }, NOON).markup, threeDays);
-  assert.not.match(findingsCard({ findings: [] }, NOON).markup, 'backup');
+  assert.match(findingsCard({ ...CURRENT, findings: [], lastBackupMs }, NOON).markup, threeDays);
+  assert.not.match(findingsCard({ ...CURRENT, findings: [] }, NOON).markup, 'backup');
 });
 
 test('counts are dated unless the server made them for this command', () => {

@@ -59,7 +59,7 @@ ${cas && caExpiries(cas, nowMs)}
 </div>`;
 }
 
-function tiles({ valid, accounts, overdue = 0, missed = 0, days }: Statistics): Html {
+function tiles({ valid, accounts, overdue, missed, days }: Statistics): Html {
   const issued = days.reduce((sum, each) => sum + each.issued, 0);
   return html`<div class="tiles">
 <a class="tile" href="${UI}/certificates?state=valid"><span>Valid certificates</span><b>${number(valid)}</b></a>
@@ -76,7 +76,7 @@ function alarmTile(title: string, count: number, query: string): Html {
 
 function expiryPlot({ weeks }: Statistics): Html {
   const bars = weeks.map((week) => {
-    const { fromMs, ending, notRenewed, overdue = 0 } = week;
+    const { fromMs, ending, notRenewed, overdue } = week;
     // These are counted one after the other while certificates come in, so they can disagree.
     const calm = Math.max(0, ending - notRenewed);
     const later = Math.max(0, notRenewed - overdue);

@@ -21,15 +21,13 @@ const FINDING = s.object('Finding', 'Something that needs attention.', {
   fix: s.text('The next step.'),
   command: s.nullable(s.text('The command for that step.')),
   page: s.nullable(s.text('Path of the web console page that shows more.')),
-  asOfMs: s.addedLater(s.nullable(s.time('When it was last checked, if not for this request'))),
+  asOfMs: s.nullable(s.time('When it was last checked, if not for this request')),
 });
 
 export const FINDINGS = s.object('Findings', 'What is wrong, as seen from this node.', {
   findings: s.list(FINDING, 'Those that the caller may see, the most severe first.'),
-  asOfMs: s.addedLater(
-    s.nullable(s.time('When the slowest check last ran, if it could not for this request')),
-  ),
-  unfinishedChecks: s.addedLater(s.integer('Checks that are running, and have no result yet.')),
+  asOfMs: s.nullable(s.time('When the slowest check last ran, if it could not for this request')),
+  unfinishedChecks: s.integer('Checks that are running, and have no result yet.'),
   lastBackupMs: s.optional(
     s.nullable(s.time('When any node was last backed up, if that is known')),
   ),

@@ -34,7 +34,7 @@ function statisticsPage(statistics: Statistics): string {
   const ends = weeks.map(({ fromMs, ending, notRenewed, overdue }) => {
     const bar = '#'.repeat(Math.ceil((BAR * ending) / max));
     const renewed = Math.max(0, ending - notRenewed);
-    return [formatDate(fromMs), String(ending), String(renewed), String(overdue ?? '-'), bar];
+    return [formatDate(fromMs), String(ending), String(renewed), String(overdue), bar];
   });
   const sum = (of: 'issued' | 'failed', last: number): string => {
     return String(days.slice(-last).reduce((total, day) => total + day[of], 0));

@@ -30,8 +30,9 @@ async function runStatus(
   ...options: string[]
 ): Promise<CommandRun> {
   const server = createServer(({ url }, reply) => {
-    if (url === '/admin/stats') return replyWithCounts(reply);
-    const [status, body] = RESPONSES[url!]!;
+    const [path] = url!.split('?');
+    if (path === '/admin/stats') return replyWithCounts(reply);
+    const [status, body] = RESPONSES[path!]!;
     reply.writeHead(status).end(JSON.stringify(body));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');

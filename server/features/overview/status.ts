@@ -33,9 +33,9 @@ export interface ServerStatus {
   readonly cluster: ClusterHealth | null;
   /** Null from a server that cannot check the caller's token. */
   readonly findings: readonly ShownFinding[] | null;
-  /** As in `GET /admin/findings`. Each is absent if the server does not say. */
-  readonly findingsAsOfMs?: FindingList['asOfMs'];
-  readonly unfinishedChecks?: FindingList['unfinishedChecks'];
+  /** As in `GET /admin/findings`. All are absent if `findings` is null. */
+  readonly findingsAsOfMs?: FindingList['asOfMs'] | undefined;
+  readonly unfinishedChecks?: FindingList['unfinishedChecks'] | undefined;
   readonly lastBackupMs?: FindingList['lastBackupMs'];
 }
 
@@ -136,7 +136,7 @@ async function fetchStatus(server: AdminServer, countWaitMs?: number): Promise<S
 
 async function fetchCounts(server: AdminServer): Promise<CertificateCounts> {
   const statistics = await callRoute(server, 'GET /admin/stats', {}, 'weeks');
-  const { valid, overdue = 0, missed = 0, weeks, days, countedMs } = statistics;
+  const { valid, overdue, missed, weeks, days, countedMs } = statistics;
   const { issued = 0, failed = 0 } = days.at(-1) ?? {};
   const expiring = weeks[0]?.overdue ?? 0;
   return { valid, expiring, overdue, missed, issuedToday: issued, failedToday: failed, countedMs };
@@ -157,7 +157,7 @@ export function clusterHealthOf(status: ClusterStatus): ClusterHealth {
     unreachable: [...down, ...status.strangers],
     unconfirmed,
     oneWayLinks: status.members.flatMap(({ url, blocked }) => {
-      return blocked ? [oneWayText(url, blocked, status.reasons?.[url])] : [];
+      return blocked ? [oneWayText(url, blocked, status.reasons[url])] : [];
     }),
     verdict,
     problems,

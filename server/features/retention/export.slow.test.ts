@@ -123,7 +123,7 @@ test('an archive has the PEM and the revocation, and is selected by expiry', () 
 
 test('an export warns only if pruning may have left a gap, even under a withdrawn cutoff', () =>
   withMembers(async (_start, atEnd, directory) => {
-    const response = { items: [], next: null, cas: null, days: 30 };
+    const response = { items: [], next: null, cas: null, days: 30, mayHavePruned: true };
     const akamu = commandsFor(await startMock(atEnd, () => response), directory);
     const file = join(directory, 'archive.jsonl');
     const cutoffMs = Date.parse('2020-01-01');

@@ -88,16 +88,11 @@ async function* revokedSerialLines(
 ): AsyncGenerator<string> {
   if (state !== 'revoked') return;
   const isFiltered = Object.values(others).some((value) => value !== undefined);
-  try {
-    for await (const page of fetchPages(server, 'GET /admin/revoked-serials', {})) {
-      const items = page.items.filter((item) => isIssuedBy(ca, item.ca));
-      counts[isFiltered ? 'leftOut' : 'written'] += items.length;
-      if (isFiltered) continue;
-      yield items.map((item) => `${JSON.stringify({ ...item, state, pem: null })}\n`).join('');
-    }
-  } catch (error) {
-    if (!(error instanceof AdminFailure && error.status === 404)) throw error;
-    server.onWarning?.('this server is too old to export revocations without a certificate');
+  for await (const page of fetchPages(server, 'GET /admin/revoked-serials', {})) {
+    const items = page.items.filter((item) => isIssuedBy(ca, item.ca));
+    counts[isFiltered ? 'leftOut' : 'written'] += items.length;
+    if (isFiltered) continue;
+    yield items.map((item) => `${JSON.stringify({ ...item, state, pem: null })}\n`).join('');
   }
 }
 
@@ -113,8 +108,7 @@ async function describeGap(
   }
   if (query.state === 'revoked') return undefined;
   const retention = await callRoute(server, 'GET /admin/retention', {}, 'days');
-  // A server of an earlier release does not send `mayHavePruned`.
-  const { beforeMs, wasWithdrawn, mayHavePruned = true } = retention;
+  const { beforeMs, wasWithdrawn, mayHavePruned } = retention;
   const fromMs = parseTimeParameter('endsAfter', query.endsAfter) ?? 0;
   if (mayHavePruned && beforeMs !== null && beforeMs > fromMs)
     return `any certificates that expired before ${formatTimestamp(beforeMs)} UTC were pruned`;

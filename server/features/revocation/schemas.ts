@@ -40,7 +40,7 @@ const RECALL = s.object('Recall', 'A forced renewal of a set of certificates.', 
   total: s.integer('Number of certificates in the recall.'),
   replaced: s.integer('Number of certificates replaced.'),
   revoked: s.integer('Number of certificates revoked.'),
-  valid: s.addedLater(s.integer('Number of certificates that are neither expired nor revoked.')),
+  valid: s.integer('Number of certificates that are neither expired nor revoked.'),
   waiting: s.integer('Number of valid certificates that have not been replaced yet.'),
 });
 

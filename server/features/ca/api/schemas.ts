@@ -21,7 +21,7 @@ const EXPLANATION = s.object('Explanation', 'A warning in parts.', {
   fix: s.optional(s.text('The next step.')),
   command: s.optional(s.text('A command that follows `fix`.')),
 });
-const EXPLANATIONS = s.addedLater(s.list(EXPLANATION, 'The parts of each entry in `warnings`.'));
+const EXPLANATIONS = s.list(EXPLANATION, 'The parts of each entry in `warnings`.');
 
 const CHAIN_CERTIFICATE = s.object('ChainCertificate', 'A CA certificate.', {
   ...X509_MEMBERS,
@@ -51,7 +51,7 @@ export const SUBORDINATE = s.object('SubordinateCa', 'A CA that the root has sig
   ),
   pathLength: s.nullable(s.integer('How many CAs may follow it in a chain. Null for any number.')),
   nameConstraints: s.texts('The domains and networks that it may certify. Empty for any.'),
-  allowsAnyUri: s.addedLater(s.flag('True if it has no name constraints on URIs.')),
+  allowsAnyUri: s.flag('True if it has no name constraints on URIs.'),
   pem: s.text('The certificate in PEM format.'),
 });
 
@@ -75,8 +75,8 @@ export const CA = s.object('Ca', 'A certificate authority.', {
   rootUrl: s.nullable(s.text('URL of the root certificate. Null if this node does not have it.')),
   rootCrlUrl: s.nullable(s.text("URL of the root's CRL. Null if this node does not have one.")),
   otherKeys: s.list(OTHER_KEY, 'Earlier and upcoming keys.'),
-  subordinates: s.addedLater(s.list(SUBORDINATE, 'Subordinate CAs under its roots, oldest first.')),
-  warnings: s.addedLater(s.texts('What remains to be done after a change, and how.')),
+  subordinates: s.list(SUBORDINATE, 'Subordinate CAs under its roots, oldest first.'),
+  warnings: s.texts('What remains to be done after a change, and how.'),
   explanations: EXPLANATIONS,
 });
 
@@ -161,13 +161,11 @@ export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build 
     revocations: s.list(REVOCATION, "What the CA's parents have revoked, for any CA."),
   }),
   crls: s.texts("Each parent's newest CRL and its newest full one, in PEM format."),
-  certificates: s.addedLater(s.texts('Every certificate that its chains have had, in PEM format.')),
-  subordinates: s.addedLater(s.list(SUBORDINATE_RECORD, 'Subordinate CAs under its roots.')),
-  sharedFiles: s.addedLater(
-    s.list(
-      CA_FILE,
-      'What nodes have replicated about their own files, such as a replaced key or a former ID.',
-    ),
+  certificates: s.texts('Every certificate that its chains have had, in PEM format.'),
+  subordinates: s.list(SUBORDINATE_RECORD, 'Subordinate CAs under its roots.'),
+  sharedFiles: s.list(
+    CA_FILE,
+    'What nodes have replicated about their own files, such as a replaced key or a former ID.',
   ),
   nextKeys: s.texts(`The keys that this node has from next_key_files: ${KEY_HASH}.`),
   newest: s.object('NewestCaKey', 'The newest key that this node has.', {
@@ -189,6 +187,6 @@ export const CA_IMPACT = s.object('CaImpact', 'What a change to a CA would do.',
   ),
   stoppedCas: s.texts('The CAs that would have no key left to issue with.'),
   certified: s.texts("The IDs in `withdraw` that the CA's own root has certified."),
-  warnings: s.addedLater(s.texts('Other certificates that would stop verifying, and why.')),
+  warnings: s.texts('Other certificates that would stop verifying, and why.'),
   explanations: EXPLANATIONS,
 });

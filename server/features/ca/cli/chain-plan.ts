@@ -27,7 +27,7 @@ import {
 import type { AuthorityConfig } from '../authority/config.ts';
 import type { CaFiles } from '../authority/files/ca-files.ts';
 import { type KeyHistory, newRevocations } from '../authority/history/key-history.ts';
-import { fetchImpact, type Plan, unknownImpact } from './plan.ts';
+import { fetchImpact, type Plan } from './plan.ts';
 import { knownCertificates } from './server-state.ts';
 
 declare module '../../../cli/command.ts' {
@@ -61,7 +61,7 @@ export async function publishPlan(
   const all = { ...history, certificates: await knownCertificates(target) };
   const { steps, risks } = chainPlan(history, proposal, next);
   const revoke = newRevocations(revocationsIn(proposal), all).map(revocationId);
-  const impact = await fetchImpact(config, { revoke }).catch(unknownImpact);
+  const impact = await fetchImpact(config, { revoke });
   // That plan does not know about the certificate that replaces a revoked one.
   const isReplaced = proposal.certificates.some((each) => !isKnown(each, history));
   const stoppedCas = impact.stoppedCas.filter((id) => id !== ca.id || !isReplaced);
@@ -69,7 +69,7 @@ export async function publishPlan(
   return {
     steps: [...steps, `have all nodes serve a chain to ${rootName(next)}`],
     risks: [...warnings, ...risks],
-    impact: { ...impact, stoppedCas, warnings: [], explanations: [] },
+    impact: { ...impact, stoppedCas, explanations: [] },
     needsConsent: warnings.length > 0 || impact.untrusted !== 0 || stoppedCas.length > 0,
   };
 }
@@ -115,7 +115,7 @@ function chainPlan(history: KeyHistory, proposal: Proposal, next: CaFiles) {
   return { steps, risks: isRisky ? [risk] : [] };
 }
 
-/** A failure to make the plan is a warning too, except that an earlier release rejects the request. */
+/** A failure to make the plan is a warning too. */
 async function fetchWarnings(
   server: AdminServer,
   ca: string,
@@ -123,11 +123,10 @@ async function fetchWarnings(
 ): Promise<readonly Explained[]> {
   try {
     const add = files.map(({ pem }) => pem).filter(({ length }) => length <= MAX_CA_FILE_LENGTH);
-    const impact = await callRoute(server, 'POST /admin/ca-plans', { ca, add }, 'warnings');
-    return impact.explanations ?? impact.warnings ?? [];
+    const impact = await callRoute(server, 'POST /admin/ca-plans', { ca, add }, 'explanations');
+    return impact.explanations;
   } catch (error) {
     if (!(error instanceof AdminFailure)) throw error;
-    if (error.status === 400 || error.status === 404) return [];
     return [withContext('cannot check the existing certificates', error)];
   }
 }

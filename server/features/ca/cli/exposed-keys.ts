@@ -4,15 +4,13 @@
 
 import { printableData } from '../../../../io/printable.ts';
 import { problemText } from '../../../../io/problem-text.ts';
-import { AdminFailure, type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { WIDTH } from '../../../cli/layout.ts';
 import { caOption } from '../next-steps.ts';
 import type { CaDetails, ChainCertificate } from '../queries.ts';
 
-/** Empty for a server that is too old to list its CAs, and so cannot have rotated its secret. */
 export async function fetchCas(server: AdminServer): Promise<readonly CaDetails[]> {
-  const list = await callRoute(server, 'GET /admin/ca', {}, 'items').catch(ignoring(404));
-  return list === undefined ? [] : printableData(list).items;
+  return printableData(await callRoute(server, 'GET /admin/ca', {}, 'items')).items;
 }
 
 /** Empty if no such key is left. `revoked`: serial numbers that were revoked just now. */

@@ -23,7 +23,7 @@ import { CaError } from '../authority/config.ts';
 import { crlsInPem, sizeError } from '../authority/history/crl-files.ts';
 import { certificatesOf, keyHash, revocationsOf } from '../authority/history/derive.ts';
 import { type KeyHistory, newRevocations } from '../authority/history/key-history.ts';
-import { approve, fetchImpact, unknownImpact } from './plan.ts';
+import { approve, fetchImpact } from './plan.ts';
 import { confirmEntries, knownCertificates } from './server-state.ts';
 import { type CaCommand, type CaSession, publish, saveChain, withKeptCrls } from './session.ts';
 
@@ -68,7 +68,7 @@ export async function importCrls(session: CaSession, pem: string): Promise<void>
       return `this permanently revokes ${serial} (${formatSubject(certificate)})`;
     }),
     ...(file === undefined && {
-      impact: await fetchImpact(config, { revoke }).catch(unknownImpact),
+      impact: await fetchImpact(config, { revoke }),
     }),
   };
   if (!(await approve(session, plan))) return;

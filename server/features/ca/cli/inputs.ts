@@ -2,7 +2,6 @@
 // Never here: assembling a CA from them (ca/loader.ts).
 
 import type { CaFile } from '../../../../core/features/ca/files.ts';
-import { NO_CA_RECORDS } from '../../../../core/features/ca/records.ts';
 import { withContext } from '../../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
@@ -59,8 +58,7 @@ export async function fetchDatabase(command: Command): Promise<Fetched | undefin
     throw error;
   });
   if (later === undefined) return undefined;
-  const state = await fetchState(command);
-  const { records = NO_CA_RECORDS, crls = [], certificates = [], sharedFiles = [] } = state ?? {};
+  const { records, crls, certificates, sharedFiles, subordinates } = await fetchState(command);
   for (const id of replicatedIds(sharedFiles).filter((each) => each !== ca.id)) {
     later.push(...(await fetchFiles(config, id)));
   }
@@ -71,7 +69,6 @@ export async function fetchDatabase(command: Command): Promise<Fetched | undefin
     atMs: 0,
   }));
   const files = [...later, ...sharedFiles, ...known];
-  const subordinates = state?.subordinates ?? [];
   return { database: { files, records, subordinates, metadata: new Map() }, later };
 }
 

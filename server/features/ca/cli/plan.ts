@@ -18,7 +18,8 @@ import { messageText, WIDTH } from '../../../cli/layout.ts';
 import { confirm, show, warn } from '../../../cli/server-command.ts';
 import type { CA_IMPACT } from '../api/schemas.ts';
 
-export type Impact = Infer<typeof CA_IMPACT>;
+/** `warnings` only repeats `explanations` as text. */
+export type Impact = Omit<Infer<typeof CA_IMPACT>, 'warnings'>;
 
 export interface Plan {
   /** Each completes the sentence "This would …". */
@@ -30,7 +31,7 @@ export interface Plan {
   readonly needsConsent?: boolean;
 }
 
-const NO_IMPACT: Impact = { untrusted: 0, stoppedCas: [], certified: [] };
+const NO_IMPACT: Impact = { untrusted: 0, stoppedCas: [], certified: [], explanations: [] };
 
 /** Whether to apply the plan, which is false in a dry run. Throws if the operator declines. */
 export async function approve(
@@ -77,17 +78,9 @@ export async function fetchImpact(
   return callRoute(server, 'POST /admin/ca-plans', change, 'stoppedCas');
 }
 
-/** For changes that must also work while the server still runs an earlier release. */
-export function unknownImpact(error: unknown): Impact {
-  if (error instanceof AdminFailure && error.status === 404)
-    return { ...NO_IMPACT, untrusted: null };
-  throw error;
-}
-
 export function impactWarnings({
   untrusted,
   stoppedCas,
-  warnings = [],
   explanations,
 }: Impact): readonly Explained[] {
   const count =
@@ -98,6 +91,6 @@ export function impactWarnings({
     ...stoppedCas.map((id) => {
       return `this stops CA ${id} from issuing until you run: akamu ca renew --new-key --ca ${id}`;
     }),
-    ...printableData(explanations ?? warnings),
+    ...printableData(explanations),
   ];
 }

@@ -33,7 +33,7 @@ import { keyHash } from '../authority/history/derive.ts';
 import { generationsOf, isListedIn, latestGeneration } from '../authority/history/key-history.ts';
 import { serialsToRevoke } from '../authority/history/revoked-key.ts';
 import { exposedKeysText, fetchCas, refuseExposedSuccessor } from './exposed-keys.ts';
-import { approve, fetchImpact, type Impact, unknownImpact } from './plan.ts';
+import { approve, fetchImpact, type Impact } from './plan.ts';
 import { parseReason } from './reason.ts';
 import { withRootKey } from './renewal.ts';
 import { serialToRevoke } from './revoked-serial.ts';
@@ -68,7 +68,7 @@ export async function renewRootCrl(values: OptionValues, context: Context): Prom
   const entries = listed.map((each) => ({ serial: each, atMs: caContext.nowMs, reason }));
   const plan = {
     steps: stepsOf(root, entries, signed, known),
-    impact: await impactOf(session, root, entries).catch(unknownImpact),
+    impact: await impactOf(session, root, entries),
     risks: [
       ...firstCrlRisks(session, root),
       ...subordinateRisks(session, root, entries),

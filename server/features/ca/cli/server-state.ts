@@ -9,7 +9,6 @@ import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import type { Infer } from '../../../api/schema.ts';
 import { type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
-import { warn } from '../../../cli/server-command.ts';
 import type { CA_STATE } from '../api/schemas.ts';
 import type { CaState } from '../authority/changes/proposal.ts';
 import { CaError } from '../authority/config.ts';
@@ -31,10 +30,8 @@ const NOT_APPLIED = {
   fix: 'check its log',
 };
 
-/** Undefined if the server still runs an earlier release. */
-export async function fetchState({ config, ca }: Target): Promise<ServerState | undefined> {
-  const request = callRoute(config, 'GET /admin/ca/{ca}/state', { ca: ca.id }, 'records');
-  return await request.catch(ignoring(404));
+export function fetchState({ config, ca }: Target): Promise<ServerState> {
+  return callRoute(config, 'GET /admin/ca/{ca}/state', { ca: ca.id }, 'records');
 }
 
 /**
@@ -48,16 +45,17 @@ export async function knownCertificates(
   if (later === undefined) return history.certificates;
   const files: { pem: string }[] = [...later];
   for (const ca of config.ca) {
-    const state = await fetchState({ ...target, ca });
-    files.push(...(state?.certificates ?? []).map((pem) => ({ pem })));
-    files.push(...(state?.subordinates ?? []));
+    // The config file may have a CA that the server has not loaded yet.
+    const state = await fetchState({ ...target, ca }).catch(ignoring(404));
+    if (state === undefined) continue;
+    files.push(...state.certificates.map((pem) => ({ pem })), ...state.subordinates);
   }
   return uniqueCertificates([...history.certificates, ...files.flatMap(readableCertificates)]);
 }
 
 /** Throws unless the server has this key from its `next_key_files`. */
 export async function requireLoadedKey(target: Target, { publicKey }: Signer): Promise<void> {
-  if ((await fetchState(target))?.nextKeys.includes(publicKey.spkiHash)) return;
+  if ((await fetchState(target)).nextKeys.includes(publicKey.spkiHash)) return;
   throw new CaError({
     problem: 'the server has not loaded the new key from next_key_files',
     fix: 'run akamu reload, check its log, and run this command again',
@@ -69,8 +67,7 @@ export async function confirmChain(
   target: Target,
   { issuer, parents }: CaFiles,
 ): Promise<Pick<ServerState['newest'], 'waitsFor' | 'waitsForNames'>> {
-  const newest = (await stateAfter(target))?.newest;
-  if (newest === undefined) return { waitsFor: [], waitsForNames: [] };
+  const { newest } = await fetchState(target);
   const root = keyHash(parents.at(-1) ?? issuer.certificate);
   if (newest.certificate !== certificateId(issuer.certificate) || newest.root !== root) {
     throw new CaError({
@@ -93,8 +90,8 @@ export async function confirmEntries(
   target: Target,
   entries: readonly CaRevocation[],
 ): Promise<void> {
-  const state = await stateAfter(target);
-  if (state && unlistedSerials(entries, { revoked: state.records.revocations }).length > 0) {
+  const state = await fetchState(target);
+  if (unlistedSerials(entries, { revoked: state.records.revocations }).length > 0) {
     throw new CaError(NOT_APPLIED);
   }
 }
@@ -105,8 +102,7 @@ export async function confirmCrl(
   root: Certificate,
   der: Uint8Array,
 ): Promise<void> {
-  const state = await stateAfter(target);
-  if (state === undefined) return;
+  const state = await fetchState(target);
   const crl = parseCrl(der);
   const revoked = state.records.revocations.filter(({ parent }) => parent === keyHash(root));
   if (unlistedSerials(crl.revoked, { revoked }).length > 0) {
@@ -118,11 +114,4 @@ export async function confirmCrl(
     problem: `the CRL was stored, but it lacks ${unlisted.join(', ')}, which was revoked in the meantime`,
     fix: 'run akamu ca root-list again',
   });
-}
-
-async function stateAfter(target: Target): Promise<ServerState | undefined> {
-  const state = await fetchState(target);
-  if (state !== undefined) return state;
-  warn(target.context, 'the server runs an earlier release, so the change cannot be confirmed');
-  return undefined;
 }

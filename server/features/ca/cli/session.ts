@@ -19,7 +19,7 @@ import { generateCaKey, isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { StoreError } from '../../../../io/store/store.ts';
-import { AdminFailure, type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { paragraphs } from '../../../cli/layout.ts';
 import { findServerStrictly, warn, warnIfGiven } from '../../../cli/server-command.ts';
@@ -434,10 +434,8 @@ export async function heldRoots({ config, context }: CaCommand): Promise<readonl
 
 /** A key that is sealed under an earlier secret could be opened with a stolen node's files. */
 async function requireCurrentSecret(server: AdminServer, secret: ClusterSecret): Promise<void> {
-  const request = callRoute(server, 'GET /admin/gossip/secret', {}, 'fingerprint');
-  // A server without this route cannot have rotated its secret.
-  const current = await request.catch(ignoring(404));
-  if (current === undefined || current.fingerprint === secret.fingerprint) return;
+  const current = await callRoute(server, 'GET /admin/gossip/secret', {}, 'fingerprint');
+  if (current.fingerprint === secret.fingerprint) return;
   throw new AdminFailure({
     problem: 'this host does not have the current cluster secret',
     fix: `copy cluster-secret.pem from a node to ${clusterSecretFile(server)}`,

@@ -1,7 +1,6 @@
 // `akamu ca show`: one CA of the running server, with its chain and URLs. Invariant: it only reads.
 // Never here: collecting the data (server/features/ca/queries.ts).
 
-import { toExplanation } from '../../../../core/lib/explanation.ts';
 import { DAY_MS, pluralize } from '../../../../core/lib/time.ts';
 import { NO_EXPIRY_MS } from '../../../../io/pki/x509/certificate.ts';
 import type { CertificateSummary } from '../../../../io/pki/x509/summary.ts';
@@ -61,14 +60,14 @@ function caText(ca: CaDetails, nowMs: number): string {
     const title = `${state === 'next' ? 'Next' : 'Previous'} key (${id})${revokedMark(isRevoked)}`;
     return `${title}\n${certificateText(certificate, nowMs, ['  CRL', crlUrl])}`;
   });
-  const subordinates = (ca.subordinates ?? []).map((each) => {
+  const subordinates = ca.subordinates.map((each) => {
     const title = `Subordinate CA${each.state === 'valid' ? '' : `: ${each.state}`}`;
     const names = ['  names', permittedText(each)] as const;
     const pathLength = ['  path length', String(each.pathLength ?? 'any')] as const;
     return `${title}\n${certificateText(each, nowMs, names, pathLength)}`;
   });
-  const warnings = (ca.explanations ?? ca.warnings ?? []).map((warning) =>
-    problemText({ severity: 'warning', ...toExplanation(warning) }, WIDTH),
+  const warnings = ca.explanations.map((warning) =>
+    problemText({ severity: 'warning', ...warning }, WIDTH),
   );
   const parts = [
     head,

@@ -31,7 +31,7 @@ import { keyHash } from '../authority/history/derive.ts';
 import { MAX_CONSTRAINTS } from '../settings/cas.ts';
 import { limitsOf, permittedText, type SubordinateDetails } from '../subordinates/queries.ts';
 import { readRequest, type SubordinateRequest } from '../subordinates/request.ts';
-import { findSubordinate, namesakesOf, successionOf } from '../subordinates/succession.ts';
+import { findSubordinate, successionOf } from '../subordinates/succession.ts';
 import { approve } from './plan.ts';
 import { withRootKey } from './renewal.ts';
 import { type CaSession, openSession, selectCa } from './session.ts';
@@ -123,17 +123,8 @@ async function checkOnServer(
 ) {
   const replaces = textOption(values, 'replaces');
   const input = { ca: ca.id, csr: toPem(CSR_LABEL, request.der), replaces };
-  const checked = await callRoute(config, 'POST /admin/ca/{ca}/subordinates/preview', input);
-  const identity = { subject: checked.subject, key: keyHash(request) };
-  const [namesake] = namesakesOf(subordinates, identity, nowMs);
-  if (checked.namesakes === undefined && namesake !== undefined) {
-    throw new CaError({
-      problem:
-        `the server runs an earlier release, which would count ${namesake.record.serial} as ` +
-        'replaced because it has the same subject',
-      fix: 'upgrade the server first',
-    });
-  }
+  const { subject } = await callRoute(config, 'POST /admin/ca/{ca}/subordinates/preview', input);
+  const identity = { subject, key: keyHash(request) };
   const named = replaces === undefined ? undefined : findSubordinate(subordinates, replaces, ca.id);
   if (named?.ok === false) throw new CaError({ problem: named.error, fix: named.fix });
   return { ...identity, ...successionOf(subordinates, identity, named?.value, nowMs) };

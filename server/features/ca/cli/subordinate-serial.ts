@@ -9,7 +9,7 @@ import { fetchCas } from './exposed-keys.ts';
 /** Throws if the text is the serial number of a subordinate CA, or a long enough prefix. */
 export async function refuseSubordinate(server: AdminServer, text: string): Promise<void> {
   for (const ca of await fetchCas(server)) {
-    const [found] = matchSerial(text, ca.subordinates ?? []);
+    const [found] = matchSerial(text, ca.subordinates);
     if (found === undefined) continue;
     const { serial, subject, state } = found;
     const changes =

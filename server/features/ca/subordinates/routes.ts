@@ -35,13 +35,9 @@ const REPLACES = optionalText(
 
 const CHECKED = s.object('CheckedSubordinateCa', 'The subject and the key may be certified.', {
   subject: s.text('Subject distinguished name.'),
-  predecessors: s.addedLater(
-    s.texts('Serial numbers of the subordinate CAs that it would replace.'),
-  ),
-  namesakes: s.addedLater(
-    s.texts(
-      'If it replaces no current CA: serial numbers of those with its subject and another key.',
-    ),
+  predecessors: s.texts('Serial numbers of the subordinate CAs that it would replace.'),
+  namesakes: s.texts(
+    'If it replaces no current CA: serial numbers of those with its subject and another key.',
   ),
 });
 

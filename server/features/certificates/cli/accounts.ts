@@ -87,8 +87,7 @@ export async function listKeys(values: OptionValues, context: Context): Promise<
     const usedBy = isCounted({ account, accounts }) ? pluralize(accounts, 'account') : account;
     return [kid, createdMs === null ? '-' : formatDate(createdMs), state, usedBy ?? ''];
   };
-  // A server of an earlier release sends neither.
-  const policyOf = ({ state, grants = [], profile }: BindingItem): readonly string[] => [
+  const policyOf = ({ state, grants, profile }: BindingItem): readonly string[] => [
     ...(profile ? [`profile ${profile}`] : []),
     ...grants.map((grant) => `${state === 'revoked' ? 'granted' : 'grants'} ${grant}`),
   ];
@@ -173,7 +172,7 @@ export async function createKey(values: OptionValues, context: Context): Promise
   const server = await findServer(values, context);
   const body = readRouteOptions(EAB_KEY_BODY, values);
   const key = await callRoute(server, 'POST /admin/eab', body, 'secret');
-  show(values, context, key, ({ kid, secret, grants = [], profile = null }) => {
+  show(values, context, key, ({ kid, secret, grants, profile }) => {
     return formatDetails([
       ['key ID', kid],
       ['HMAC key', secret],

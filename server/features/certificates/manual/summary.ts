@@ -30,7 +30,7 @@ export function reportSurprises(
   output: Output | undefined,
   renewal: Predecessor | undefined,
 ): void {
-  if (certificate.subject?.every((field) => !field.startsWith('CN '))) {
+  if (certificate.subject.every((field) => !field.startsWith('CN '))) {
     const reason = "the profile or the CA's name constraints rule out a common name";
     warnIfGiven(values, context, ['common-name'], reason);
   }
@@ -49,7 +49,7 @@ export function summaryOf(
   files: Files = [],
 ): string {
   const { serial = null, names, ignored, notBeforeMs, notAfterMs, ca, profile } = certificate;
-  const { subject = [], keyUsages = [], extendedKeyUsages = [], added = [] } = certificate;
+  const { subject, keyUsages, extendedKeyUsages, added = [] } = certificate;
   return formatDetails([
     ['serial', serial],
     ['names', shownNames({ names }).join(', ')],

@@ -12,13 +12,7 @@ import { table } from '../../../cli/search-results.ts';
 import { confirm, findServer, show, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import { nodeName } from '../../../health/check.ts';
 import { writerName } from '../../audit/node-names.ts';
-import {
-  approve,
-  fetchImpact,
-  type Impact,
-  impactWarnings,
-  unknownImpact,
-} from '../../ca/cli/plan.ts';
+import { approve, fetchImpact, type Impact, impactWarnings } from '../../ca/cli/plan.ts';
 import type { Change, ClusterStatus } from '../schemas.ts';
 import { LOG_ENDED } from './node.ts';
 import { fetchCluster } from './status.ts';
@@ -166,7 +160,7 @@ export function resolveName(given: string, names: NodeNames): string {
 /** An empty list would suggest that the node did no harm. */
 function checkNode(prefix: string, cluster: ClusterStatus, changes: readonly Change[]): void {
   const ids = [cluster, ...cluster.members, ...changes].map(({ node }) => node);
-  ids.push(...cluster.removed, ...Object.keys(cluster.replaced ?? {}));
+  ids.push(...cluster.removed, ...Object.keys(cluster.replaced));
   if (ids.some((id) => id?.startsWith(prefix))) return;
   throw new AdminFailure({
     problem: `no node has the name or ID ${quote(prefix)}`,
@@ -238,7 +232,7 @@ async function undoEach(
       continue;
     }
     const warnings = [
-      ...impactWarnings(await impactOf(server, [change]).catch(unknownImpact)),
+      ...impactWarnings(await impactOf(server, [change])),
       ...(objection && change.type !== 'node' ? [objection] : []),
     ];
     const verb = change.isSsoOnly ? 'undoing' : 'withdrawing';

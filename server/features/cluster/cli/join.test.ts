@@ -175,26 +175,6 @@ test('a machine with the key of another CA is told so', async ({ member, directo
   assert.not(existsSync('akamu.toml'));
 });
 
-test('joining an older node writes the known settings, and leaves the rest to the operator', async ({
-  directory,
-}) => {
-  copyCa(directory);
-  const older: RequestListener = ({ url }, reply) => {
-    reply.writeHead(url === '/admin/gossip/status' ? 405 : 404).end('not found\n');
-  };
-  await withServer(older, async (url) => {
-    const { code, err } = await joinFrom(url);
-    assert.is(code, 1);
-    assert.match(
-      err,
-      'runs an older version that cannot share its settings; copy listen_addr, base_url',
-    );
-    const text = readFileSync('akamu.toml', 'utf8');
-    assert.match(text, url);
-    assert.not(loadConfig('akamu.toml').ok, 'it would serve under a wrong URL');
-  });
-});
-
 test('any other server is reported as not being a node', async ({ directory }) => {
   copyCa(directory);
   await withServer(

@@ -34,7 +34,6 @@ import {
   LOCAL_SECRET,
   localCaPaths,
   type PathMapping,
-  UNKNOWN,
 } from '../joined-config.ts';
 import { advertisedUrl } from '../options.ts';
 
@@ -61,10 +60,10 @@ export async function joinCluster(
   const ownCas = existsSync(DEFAULT_CA.root) ? readTlsTrust(DEFAULT_CA.root) : '';
   const tls = () => ({ secureContext: trustingContext(ownCas) });
   const { settings, ...route } = await fetchJoinConfig(url, clusterSecret(url), tls);
-  if (settings) requireFiles(url, settings);
-  const text = joinedConfig(settings ?? UNKNOWN, route);
+  requireFiles(url, settings);
+  const text = joinedConfig(settings, route);
   const read = readConfig(await context.schema(), text, file.path, 'none');
-  if (settings && !read.ok) {
+  if (!read.ok) {
     const reason = {
       problem: `${url} uses settings that this version rejects`,
       fix: 'install the same version as that node',
@@ -73,18 +72,11 @@ export async function joinCluster(
   }
   file.write(text);
   context.stderr(`wrote ${file.path}\n`);
-  if (!read.ok) {
-    throw new OperatorError({
-      problem: `${url} runs an older version that cannot share its settings`,
-      fix: `copy listen_addr, base_url, [server] and [[ca]] from its config file into ${file.path}, then run`,
-      command: `akamu config check${file.option}`,
-    });
-  }
   noteListeners(
     context,
-    [...clientAddresses(read.config)].map(([key, ours]) => [key, settings?.settings[key], ours]),
+    [...clientAddresses(read.config)].map(([key, ours]) => [key, settings.settings[key], ours]),
   );
-  if (settings?.hasOwnTls) {
+  if (settings.hasOwnTls) {
     context.stderr(
       'that node uses its own TLS certificate: set [tls] cert_file and key_file here too\n',
     );

@@ -78,7 +78,7 @@ export async function removeNode(values: OptionValues, context: Context): Promis
   return EXIT.ok;
 }
 
-function findNode({ names = {} }: ClusterStatus, nameOrId: string): string {
+function findNode({ names }: ClusterStatus, nameOrId: string): string {
   const node = Object.keys(names).find((id) => names[id] === nameOrId) ?? nameOrId;
   if (NODE_ID.test(node)) return node;
   throw new AdminFailure({

@@ -14,7 +14,7 @@ export async function stopWaiting(values: OptionValues, context: Context): Promi
   const server = await findServer(values, context);
   const { awaitsData, source } = await callRoute(server, 'GET /admin/gossip/status', {}, 'members');
   // Otherwise the server refuses, and says why.
-  const mayStop = awaitsData === true && source === null;
+  const mayStop = awaitsData && source === null;
   if (mayStop) await warnOfHeld(server, context);
   if (mayStop && !(await confirm(values, context, STOP_WAITING, 'the node is still waiting')))
     return EXIT.failure;
@@ -31,9 +31,8 @@ export async function stopWaiting(values: OptionValues, context: Context): Promi
 
 /** The node's earlier journal may be all that is left of the cluster's revocations. */
 async function warnOfHeld(server: AdminServer, context: Context): Promise<void> {
-  // A server of an earlier release has no such route.
-  const held = await callRoute(server, 'GET /admin/journal/held', {}).catch(() => undefined);
-  const summaries = held?.journals.flatMap(({ summary }) => summary || []) ?? [];
+  const { journals } = await callRoute(server, 'GET /admin/journal/held', {}, 'journals');
+  const summaries = journals.flatMap(({ summary }) => summary || []);
   if (summaries.length === 0) return;
   warn(context, {
     problem: `this node holds ${summaries.join(' and ')} from an earlier journal`,

@@ -8,10 +8,11 @@ import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { painter } from '../../../cli/layout.ts';
-import { programVersion } from '../../../cli/run.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { programVersion } from '../../../cli/version.ts';
 import { Member } from '../../../testing/member.ts';
 import type { ClusterStatus } from '../schemas.ts';
+import { NODE_A, PEER_B } from '../testing/status.ts';
 import { isHealthy, statusPage } from './status.ts';
 
 let directory = '';
@@ -37,6 +38,7 @@ async function statusOf(member: Member): Promise<ClusterStatus> {
 }
 
 const HEALTHY: ClusterStatus = {
+  ...NODE_A,
   node: 'a'.repeat(27),
   url: 'http://a:1',
   version: '1.2.3',
@@ -49,7 +51,7 @@ const HEALTHY: ClusterStatus = {
   digest: { day: 0, sum: '' },
   members: [
     {
-      status: 'member',
+      ...PEER_B,
       node: 'b'.repeat(27),
       url: 'http://b:1',
       reachable: true,
@@ -97,15 +99,6 @@ test('a one-way link is a failure, and the page names its direction within 80 co
     assert.ok(page.split('\n').every((line) => line.length <= 80));
     assert.not.ok(isHealthy({ ...HEALTHY, members, reasons }));
   }
-});
-
-test('a closed feature gate names the node that it waits for, and is not a failure', () => {
-  const member = { ...HEALTHY.members[0]!, protocol: 0 };
-  const gate = { feature: 'settings-check', enabled: false, waitsFor: [member.node] } as const;
-  const status = { ...HEALTHY, protocol: 1, members: [member], features: [gate] };
-  const line = 'settings-check waits for node2 to be upgraded';
-  assert.match(statusPage(status, painter(false)).replace(/\s+/g, ' '), line);
-  assert.ok(isHealthy(status));
 });
 
 test('the page leads with what is wrong, and has a line for each node', () => {

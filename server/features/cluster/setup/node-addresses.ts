@@ -21,15 +21,14 @@ export interface KnownUrls {
   readonly node: string;
   readonly url: string;
   readonly members: readonly { readonly node: string; readonly url: string }[];
-  /** Absent if the server runs an earlier release. */
-  readonly aliases?: { readonly [node: string]: readonly string[] } | undefined;
+  readonly aliases: { readonly [node: string]: readonly string[] };
 }
 
 const FIX = 'list the IP addresses of the nodes with --nodes';
 
 /** A host for each node of the cluster. Throws an OperatorError if a node has none that resolves. */
 export function resolveCluster(
-  { node: self, url: ownUrl, members, aliases = {} }: KnownUrls,
+  { node: self, url: ownUrl, members, aliases }: KnownUrls,
   resolve: Lookup = lookup,
 ): Promise<readonly ResolvedHost[]> {
   const all = [{ node: self, url: ownUrl }, ...members];

@@ -135,7 +135,7 @@ async function revokeFound(
     try {
       const response = await callRoute(server, 'POST /admin/revoke', body);
       revoked.push(serial);
-      const { names = [], ...holder } = printableData(response);
+      const { names, ...holder } = printableData(response);
       const access = accessLines(holder).join('\n');
       if (access) holders.getOrInsert(access, new Set()).add(names[0] ?? serial);
     } catch (error) {

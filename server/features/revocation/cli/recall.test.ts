@@ -188,7 +188,7 @@ test('an interrupted recall reports its progress and how to resume', async () =>
   });
   let recalls = 0;
   const server = createServer(({ method, url = '' }, response) => {
-    const isRecall = method === 'POST' && !url.endsWith('?trial=true');
+    const isRecall = method === 'POST' && !url.endsWith('trial=true');
     response.statusCode = isRecall && ++recalls > 1 ? 503 : 200;
     const refused = { error: 'the server stops', fix: 'wait' };
     const answer = isRecall ? { changed: 200, current: 200 } : { items, next: null };

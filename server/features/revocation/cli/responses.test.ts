@@ -54,6 +54,7 @@ const DEFAULTS = {
   ...finding(1),
   'GET /ca': pageOf({ id: 'a' }),
   'GET /import/lines': pageOf(),
+  'GET /certs/0a/same-holder': { items: [] },
   'POST /revoke': { ...REVOKED, sameKey: null },
   'POST /revoke-serial': WITHOUT_CERTIFICATE,
   'POST /recalls/r': ({ serials }: { serials: string[] }) => ({ current: serials.length }),
@@ -165,7 +166,6 @@ testCases(test, DEFAULTS, {
     { 'POST /revoke': 503 },
     { code: 1, has: /status 503/, hasNot: /not found/ },
   ],
-  'an older server lists no other certificates': ['revoke 0a', {}, { hasNot: /warning/ }],
   'a failure to list the other certificates is only a warning': [
     'revoke 0a',
     { 'POST /revoke': REVOKED, 'GET /certs/0a/same-holder': 503, 'GET /certs/0a': 503 },

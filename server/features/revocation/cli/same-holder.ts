@@ -28,9 +28,7 @@ export async function fetchSameHolder(
     return sameHolder;
   } catch (error) {
     if (!(error instanceof AdminFailure)) throw error;
-    // An older server does not have the route.
-    if (error.status !== 404)
-      warn(context, withContext("cannot list the holder's other certificates", error));
+    warn(context, withContext("cannot list the holder's other certificates", error));
     return undefined;
   }
 }

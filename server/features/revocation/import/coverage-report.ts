@@ -56,7 +56,7 @@ export class CoverageReport {
           if (issuers.has(item.ca)) addCoverage(this.#summary.coverage, item);
       }
     } catch (error) {
-      // An earlier release has no such route, and a database in memory cannot be searched.
+      // A database in memory cannot be searched.
       if (!(error instanceof AdminFailure)) throw error;
       this.#summary.warn(withContext('cannot tell which certificates the CRLs cover', error));
     }

@@ -3,7 +3,7 @@
 
 import { IMPORT_PAGE } from '../../../../core/features/revocation/import.ts';
 import { shellWord } from '../../../../io/printable.ts';
-import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import type { DryRun } from './dry-run.ts';
 import { isRevokedLine, parseIndexLine } from './index-file.ts';
 import type { ImportResult } from './schemas.ts';
@@ -27,14 +27,7 @@ export class IndexImporter {
   /** `ca` is the issuer that the operator has named for the lines without a certificate. */
   async send(file: string, lines: readonly string[], ca: string | undefined): Promise<void> {
     const { summary } = this.#tally;
-    const plan = await this.#post(file, lines, ca, true).catch((error: unknown) => {
-      if (!(error instanceof AdminFailure && error.status === 404)) throw error;
-      summary.warn({
-        problem: `${file} was not read, because this server is too old`,
-        fix: 'upgrade it first',
-      });
-    });
-    if (plan === undefined) return;
+    const plan = await this.#post(file, lines, ca, true);
     if (plan.some(({ result }) => result.outcome === 'parent-index')) {
       if (ca !== undefined) summary.errors.push(`${file} belongs to a parent CA, not to CA ${ca}`);
       this.#reportParent(file, plan);

@@ -134,11 +134,6 @@ testCases(test, DEFAULTS, {
     {},
     { code: 1, has: /not an index.txt/ },
   ],
-  'an older server cannot read an index': [
-    'cert import a.pem revoked.txt',
-    {},
-    { has: /revoked.txt was not read/ },
-  ],
   'a valid line without a certificate needs a review': [
     'cert import valid.txt',
     index('unmatched'),

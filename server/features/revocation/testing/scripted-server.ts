@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert';
 import { drain, listen } from '../../../../io/http/listen.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { DRY_RUN } from '../../../api/dry-run.ts';
+import { RELEASE_PARAMETER } from '../../../api/release.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 
 /**
@@ -53,9 +54,11 @@ export async function assertRun(line: string, script: Script, expected: Expected
   const { code, out, err } = await runCommand([...line.split(' '), '--config', config], {
     prompt: async () => 'no',
     hostProof: async (_, { method, target, body }) => {
-      const [path, query] = target.replace('/admin', '').split('?');
-      if (query === DRY_RUN) return String(responses.push(script['trial'] ?? {}) - 1);
-      const input = body ? JSON.parse(body) : Object.fromEntries(new URLSearchParams(query));
+      const [path, search] = target.replace('/admin', '').split('?');
+      const query = new URLSearchParams(search);
+      query.delete(RELEASE_PARAMETER);
+      if (query.toString() === DRY_RUN) return String(responses.push(script['trial'] ?? {}) - 1);
+      const input = body ? JSON.parse(body) : Object.fromEntries(query);
       if (method === 'POST') posts.push(input);
       const entry = script[`${method} ${path}`] ?? 404;
       const response = typeof entry === 'function' ? entry(input) : entry;

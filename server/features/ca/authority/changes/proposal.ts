@@ -84,8 +84,8 @@ export function verify(
 }
 
 /**
- * The files to publish, in order. Earlier releases understand a certificate under the first
- * parent; anything else takes a chain record, which goes first so that a closed gate stops it all.
+ * The files to publish, in order. A certificate under the first parent takes effect by itself. Anything
+ * else takes a chain record, which goes first so that no certificate takes effect without it.
  */
 export function filesToPublish(
   proposal: Proposal,
@@ -131,7 +131,7 @@ export function isKnown({ der }: Certificate, { certificates }: KeyHistory): boo
   return certificates.some((each) => equalBytes(each.der, der));
 }
 
-/** Whether the certificates alone have the intended effect on every release. */
+/** Whether the certificates alone have the intended effect. */
 function needsNoRecord(
   proposal: Proposal,
   history: KeyHistory,

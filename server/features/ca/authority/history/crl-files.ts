@@ -1,6 +1,5 @@
-// Stores a parent's CRL as CA files, and reads it back. Earlier releases serve any CRL that they can
-// read, and replicate only small files. So a CRL that is large, or unfit to be served, is stored in
-// parts, under a label that they ignore.
+// Stores a parent's CRL as CA files, and reads it back. A CRL that is too large for one file, or unfit
+// to be served, is stored in parts, under a label of their own.
 // Invariant: parts count only once they add up to the CRL whose hash they carry.
 
 import { hash } from 'node:crypto';

@@ -121,7 +121,7 @@ export function planCertificate(
   // Every input goes into the serial, so two different certificates never share one.
   const { notBeforeMs, notAfterMs } = validity.value;
   const about = terms === undefined ? '' : ` ${canonical(terms)}`;
-  // Before 0.6 this EKU was not critical, and such a node may sign the same order.
+  // This EKU is critical if it is the only one, which makes it another input.
   const critical = terms && isTimeStampingOnly(terms.purposes) ? ' critical' : '';
   const name = `${request.order} ${notBeforeMs} ${notAfterMs}${about}${critical}`;
   const serial = leafSerial(authority.serialSecret, name, csrDer);

@@ -116,7 +116,7 @@ export const NEW_EAB_KEY = s.object('NewEabKey', 'The new EAB key.', {
   grants: GRANTS,
   profile: PROFILE,
   secret: s.text('HMAC key, in base64url. It cannot be retrieved later.'),
-  certbotCommand: s.addedLater(s.text('A shell command that gets a certificate for `NAME`.')),
+  certbotCommand: s.text('A shell command that gets a certificate for `NAME`.'),
   warnings: s.optional(s.list(GRANT_WARNING, 'Set if no CA can certify some of the grants.')),
 });
 

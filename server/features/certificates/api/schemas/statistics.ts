@@ -11,7 +11,7 @@ const WEEK = s.object('ExpiryWeek', 'Certificates that expire in one week.', {
     'How many of `ending` have a SAN that no later certificate of the same holder covers.',
   ),
   due: s.integer('How many of `notRenewed` are due for renewal now.'),
-  overdue: s.addedLater(s.integer('How many of `notRenewed` are overdue for renewal.')),
+  overdue: s.integer('How many of `notRenewed` are overdue for renewal.'),
 });
 
 const DAY = s.object('IssuanceDay', 'Activity on one day (UTC).', {
@@ -29,16 +29,14 @@ const REASON = s.object('FailureCount', 'How often one kind of failure occurred.
 export const STATISTICS = s.object('Statistics', 'Cached totals and trends.', {
   countedMs: s.time('When the figures were computed'),
   valid: s.integer('Number of currently valid certificates.'),
-  untrusted: s.addedLater(
-    s.integer('Certificates whose chain no longer verifies. List them with `state=untrusted`.'),
+  untrusted: s.integer(
+    'Certificates whose chain no longer verifies. List them with `state=untrusted`.',
   ),
-  overdue: s.addedLater(
-    s.integer('Certificates that are overdue for renewal. List them with `renewal=overdue`.'),
+  overdue: s.integer(
+    'Certificates that are overdue for renewal. List them with `renewal=overdue`.',
   ),
-  missed: s.addedLater(
-    s.integer(
-      `Certificates that expired unrenewed in the last ${MISSED_DAYS} days. List them with \`renewal=missed\`.`,
-    ),
+  missed: s.integer(
+    `Certificates that expired unrenewed in the last ${MISSED_DAYS} days. List them with \`renewal=missed\`.`,
   ),
   accounts: s.integer('Number of accounts.'),
   weeks: s.list(WEEK, 'The coming weeks, starting today.'),
