@@ -70,9 +70,9 @@ test('a command of another release is refused, and changes nothing', async () =>
   const body = '{"name":"probe","role":"auditor"}';
   const create = (release: string) => post(`/admin/operators?commandVersion=${release}`, body);
   const own = releaseOf(programVersion());
-  const refused = await create('9.0.0');
+  const refused = await create('9.0');
   assert.equal([refused.status, refused.body['field']], [400, 'commandVersion']);
-  assert.is(refused.body['error'], `the node runs akamu ${own}, but this command is akamu 9.0.0`);
+  assert.is(refused.body['error'], `the node runs akamu ${own}, but this command is akamu 9.0`);
   assert.is((await create(own)).status, 200, 'the name must still be free');
 });
 

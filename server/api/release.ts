@@ -4,9 +4,9 @@
 
 export const RELEASE_PARAMETER = 'commandVersion';
 
-/** Leaves out the commit, because all builds of a release work together. */
+/** Such as `0.11`. All builds and patch versions of a release work together. */
 export function releaseOf(version: string): string {
-  return version.split('+', 1)[0]!;
+  return version.split('.', 2).join('.');
 }
 
 export function explainOtherRelease(node: string, command: string) {

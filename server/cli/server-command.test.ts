@@ -86,7 +86,7 @@ test('arguments and options reach the path, the query or the body of the route',
 test("a node's refusal of this release fails the command, even where a 400 is expected", async () => {
   const refusals = {
     '0.10 or older': { error: 'unknown query parameter "commandVersion"' },
-    '9.0.0': { error: 'the node runs akamu 9.0.0, but this command is', field: 'commandVersion' },
+    '9.0': { error: 'the node runs akamu 9.0, but this command is', field: 'commandVersion' },
   };
   for (const [release, refusal] of Object.entries(refusals)) {
     for (const line of ['status', 'cert list --ca lab', 'cluster rekey --yes']) {

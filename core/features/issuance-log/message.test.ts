@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64 } from '../../lib/bytes.ts';
-import type { Json } from '../../lib/json.ts';
+import type { Json, JsonObject } from '../../lib/json.ts';
 import { incomingPoll } from '../../testing/calls.ts';
 import { Rig } from '../../testing/rig.ts';
 import {
@@ -40,7 +40,6 @@ const ANSWERS: readonly LogAnswer[] = [
   { ...NO_ANSWER, size: 250, isFork: true },
   { ...NO_ANSWER, size: 260, batch: BATCH },
   { ...NO_ANSWER, size: 260, batch: 'same' },
-  { ...NO_ANSWER, size: 250, accepted: HASH },
   { ...NO_ANSWER, size: 250, votes: { ...VOTES, accepted: null } },
   { ...NO_ANSWER, size: 250, votes: { ...VOTES, accepted: { ballot: BALLOT, batch: BATCH } } },
 ];
@@ -49,6 +48,10 @@ const ANSWERS: readonly LogAnswer[] = [
 function sent(json: Json): Json {
   return JSON.parse(JSON.stringify(json)) as Json;
 }
+
+test('a response has the unused member without which release 0.10 rejects it', () => {
+  for (const answer of ANSWERS) assert.is((answerToJson(answer) as JsonObject)['accepted'], null);
+});
 
 test('a batch that is malformed or does not fit its tile is rejected', () => {
   const accept = questionToJson(QUESTIONS.at(-1)!) as { readonly [name: string]: Json };

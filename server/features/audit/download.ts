@@ -27,7 +27,7 @@ export async function resolveNodeId(server: AdminServer, beginning: string): Pro
 /** Empty if the server has none to give, as in single-node mode. */
 export async function fetchNodeNames(server: AdminServer): Promise<NodeNames> {
   try {
-    return (await callRoute(server, 'GET /admin/gossip/status', {}, 'members')).names ?? {};
+    return (await callRoute(server, 'GET /admin/gossip/status', {}, 'members')).names;
   } catch (error) {
     if (error instanceof AdminFailure && !error.isDown) return {};
     throw error;

@@ -26,7 +26,11 @@ test('each problem of the cluster is one finding with a next step', () => {
     'strict-without-peer': { members: [], needsPeer: true },
     'data-differs': withPeer({ digest: 'different' }),
     'clock-skew': withPeer({ clockSkewSecs: 60 }),
-    'settings-differ': { settingsDrift: [{ setting: 'base_url', nodes: [{ node: 'B' }] }] },
+    'settings-differ': {
+      settingsDrift: [
+        { setting: 'base_url', compared: 'value', nodes: [{ node: 'B' }], groups: [] },
+      ],
+    },
   };
   for (const [expected, cause] of Object.entries(causes))
     assert.equal(
@@ -186,7 +190,12 @@ test('every node blames the one whose setting differs from the majority, and sho
     const others = ['A', 'B', 'C'].filter((each) => each !== node);
     const members = others.map((each) => ({ ...PEER_B, node: each }));
     const nodes = differing.map((each) => ({ node: each, url: '' }));
-    const status = { ...NODE_A, node, members, settingsDrift: [{ setting: 'x', nodes, groups }] };
+    const status = {
+      ...NODE_A,
+      node,
+      members,
+      settingsDrift: [{ setting: 'x', compared: 'value' as const, nodes, groups }],
+    };
     const { message, details } = clusterFindings(status)[0]!;
     const odd = healthOf(status).nodes.filter(({ text }) => text === 'settings differ');
     return [message, details, odd.map(({ name }) => name)];

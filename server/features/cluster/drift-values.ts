@@ -122,8 +122,7 @@ export class DriftValues {
 }
 
 export function withoutValues(drift: SettingDrift): SettingDrift {
-  const { groups = [] } = drift;
-  return { ...drift, groups: groups.map(({ nodes }) => ({ nodes, value: null })) };
+  return { ...drift, groups: drift.groups.map(({ nodes }) => ({ nodes, value: null })) };
 }
 
 /** A node that does not announce the setting is in no group. */

@@ -65,6 +65,7 @@ const HEALTHY: ClusterStatus = {
   strangers: [],
   removed: [],
   leases: 0,
+  features: [],
   redemptions: 0,
 };
 

@@ -26,7 +26,7 @@ export function driftText(
   self: string,
   nameOf: (node: string) => string,
 ): { readonly text: string; readonly details: readonly string[] } {
-  const { setting, compared = 'value', groups = [] } = drift;
+  const { setting, compared, groups } = drift;
   const namesOf = (nodes: readonly string[]): string => {
     const names = nodes.map((node) => nameOf(node) + (node === self ? ' (this node)' : ''));
     return names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })).join(', ');
@@ -44,8 +44,8 @@ export function driftText(
   return { text, details };
 }
 
-/** Undefined unless more than half of the nodes have one value. An earlier release sends no groups. */
-function minorityOf({ groups = [] }: SettingDrift): readonly string[] | undefined {
+/** Undefined unless more than half of the nodes have one value. */
+function minorityOf({ groups }: SettingDrift): readonly string[] | undefined {
   const all = groups.flatMap(({ nodes }) => nodes);
   const majority = groups.find(({ nodes }) => nodes.length > all.length / 2);
   return majority && all.filter((node) => !majority.nodes.includes(node));

@@ -146,14 +146,15 @@ export function skewText(secs: number): string {
 function ownState(status: ClusterStatus): NodeState {
   const { node, url, version, ready, reason } = status;
   const self = { name: nodeName(status.names, node), url, version };
-  if (status.secretRefusedBy?.length && !isolationFix(status))
+  if (status.secretRefusedBy.length > 0 && !isolationFix(status))
     return { ...self, ...outdatedSecret(node, OUTDATED_SECRET.problem, OUTDATED_SECRET.fix) };
   if (ready && hasOddSetting(status, node)) return { ...self, ...SETTINGS_DIFFER };
   if (ready) return { ...self, text: 'ready', tone: 'good' };
   const hasOtherCause =
-    !!status.sharedNames?.length || status.members.some((each) => each.otherProtocol !== undefined);
+    status.sharedNames.length > 0 ||
+    status.members.some((each) => each.otherProtocol !== undefined);
   const hasNoSource = status.awaitsData && !status.source && !hasOtherCause;
-  const awaited = hasNoSource ? status.missingPeers?.join(', ') : undefined;
+  const awaited = hasNoSource ? status.missingPeers.join(', ') : undefined;
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}${awaited ? ` (${awaited})` : ''}`;
   const cutOffFix = status.isCutOff && { fix: 'start or reconnect a peer' };
   const next = isolationFix(status) ?? (hasNoSource ? NO_SOURCE_FIX : cutOffFix);
@@ -178,12 +179,12 @@ function isolationFix({ node, ready, removed, isDuplicate }: ClusterStatus): Nex
 }
 
 function unknownPeerState(status: ClusterStatus, url: string): NodeState {
-  if (status.secretRefusedBy?.includes(url)) return { name: hostOf(url), url, ...REFUSING };
+  if (status.secretRefusedBy.includes(url)) return { name: hostOf(url), url, ...REFUSING };
   const problem: Problem = {
     code: 'peer-never-reached',
     subject: url,
     text: `${url} has not been reached yet${because(status, url)}`,
-    ...(reportsDuplicate(status.reasons?.[url]) ? { fix: COPY_FIX } : START_PEER),
+    ...(reportsDuplicate(status.reasons[url]) ? { fix: COPY_FIX } : START_PEER),
   };
   return { name: hostOf(url), url, text: 'no contact yet', tone: 'bad', problem };
 }
@@ -191,7 +192,7 @@ function unknownPeerState(status: ClusterStatus, url: string): NodeState {
 function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
   const { node, url, blocked, reachable, lagEvents, otherProtocol } = member;
   const name = nodeName(status.names, node);
-  if (status.secretRefusedBy?.includes(url)) return REFUSING;
+  if (status.secretRefusedBy.includes(url)) return REFUSING;
   if (member.hasOutdatedSecret)
     return outdatedSecret(
       node,
@@ -215,7 +216,7 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
     return { text: 'data differs', tone: 'bad', problem };
   }
   if (blocked) {
-    const text = oneWayText(withUrl(name, url), blocked, status.reasons?.[url]);
+    const text = oneWayText(withUrl(name, url), blocked, status.reasons[url]);
     const problem: Problem = { code: 'one-way-link', subject: node, text, fix: ONE_WAY_FIX };
     return { text: 'one-way link', tone: 'bad', problem };
   }
@@ -244,7 +245,7 @@ function outage(
   const state = `${withUrl(nodeName(status.names, node), url)} has been unreachable ${period}`;
   const problem = { code: 'node-unreachable', subject: node } as const;
   // Removing it would also stop the copy that is to stay.
-  if (hasCopy ?? reportsDuplicate(status.reasons?.[url]))
+  if (hasCopy)
     return { ...problem, text: `${state}: a copy of it is or was running`, fix: COPY_FIX };
   const text = state + because(status, url);
   if (status.awaitsData)
@@ -264,7 +265,7 @@ function outage(
 
 /** The problems that a node can have on top of its condition: its URLs, clock and settings. */
 function setupProblems(status: ClusterStatus): readonly Problem[] {
-  const { url, members, sharedNames = [], stillServing = [], settingsDrift = [] } = status;
+  const { url, members, sharedNames, stillServing, settingsDrift } = status;
   const urlError = because(status, url);
   const brokenUrl: Problem = {
     code: 'own-url-broken',
@@ -303,7 +304,7 @@ function setupProblems(status: ClusterStatus): readonly Problem[] {
   ];
 }
 
-function hasOddSetting({ settingsDrift = [] }: ClusterStatus, node: string): boolean {
+function hasOddSetting({ settingsDrift }: ClusterStatus, node: string): boolean {
   return settingsDrift.some((drift) => oddNodes(drift).includes(node));
 }
 
@@ -312,7 +313,7 @@ function withUrl(name: string, url: string): string {
 }
 
 function because({ reasons }: ClusterStatus, url: string): string {
-  return reasons?.[url] === undefined ? '' : `: ${reasons[url]}`;
+  return reasons[url] === undefined ? '' : `: ${reasons[url]}`;
 }
 
 function isSkewed({ clockSkewSecs }: MemberStatus): boolean {

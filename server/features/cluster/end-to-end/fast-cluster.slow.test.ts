@@ -99,7 +99,7 @@ test('a recovered node causes no badNonce once its peer has reconnected', async 
   });
 });
 
-test('the nonces of a node restarted at the same address are redeemed', async () => {
+test('the nonces of a node restarted at the same address are accepted', async () => {
   await withMembers(async (start) => {
     const [a, b] = await pair(start);
     const client = new AcmeClient();

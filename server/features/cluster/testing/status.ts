@@ -30,6 +30,7 @@ export const NODE_A: ClusterStatus = {
   replaced: {},
   settingsDrift: [],
   reasons: {},
+  features: [],
   leases: 0,
   redemptions: 0,
 };
