@@ -27,13 +27,11 @@ export class Registry<A extends App> {
   readonly #methods: ReadonlyMap<string, Method<A>>;
   readonly #leases: ReadonlyMap<string, ((tx: Transaction<A>, key: RecordKey) => void) | null>;
 
-  /** The simulator passes the `schema` of an earlier release in place of the modules' own. */
-  constructor(modules: readonly Module<A>[], errors: CommandErrors, schema?: Schema) {
+  constructor(modules: readonly Module<A>[], errors: CommandErrors) {
     const work = modules.flatMap(({ work = [] }) => work);
     this.modules = modules;
     this.errors = errors;
-    this.schema =
-      schema ?? new Schema([NODE, LEASE, ...modules.flatMap(({ kinds = [] }) => kinds)]);
+    this.schema = new Schema([NODE, LEASE, ...modules.flatMap(({ kinds = [] }) => kinds)]);
     this.commands = merged(modules.flatMap(({ commands = {} }) => Object.entries(commands)));
     const jobs = modules.flatMap(({ jobs = {} }) => Object.entries(jobs));
     this.jobs = merged([...jobs, ...runtimeJobs(this.schema, work)]);

@@ -13,6 +13,9 @@ import type { Check, Fixture } from './fixture.ts';
 
 /** What this build removes on purpose. Each has a step on the upgrade page. */
 const REMOVED: readonly string[] = [
+  'akamu sim --older',
+  'akamu sim --older-release',
+  'akamu sim --upgrade-secs',
   'metric akamu_gossip_redemptions_total',
   'metric akamu_gossip_redemption_seconds',
 ];
@@ -29,8 +32,7 @@ export async function listInterface(testbed: Testbed): Promise<readonly string[]
 export async function checkInterface(fixture: Fixture, check: Check): Promise<void> {
   const testbed = await openTestbed();
   try {
-    const kept = fixture.readLines('interface.txt').filter((line) => !REMOVED.includes(line));
-    await checkNames(kept, testbed, check);
+    await checkNames(fixture.readLines('interface.txt'), testbed, check);
   } finally {
     testbed.close();
   }
@@ -41,16 +43,20 @@ async function checkNames(lines: readonly string[], testbed: Testbed, check: Che
   await check(`${commands.length} commands keep their flags`, async () => {
     const missing: string[] = [];
     for (const line of commands) missing.push(...(await missingOfCommand(line, testbed)));
-    requireNone('missing', missing);
+    requireKept(missing);
   });
   const others = lines.filter((line) => !commands.includes(line));
   await check(`${others.length} routes and metrics exist`, async () => {
     const current = await routesAndMetrics(testbed);
-    requireNone(
-      'missing',
-      others.filter((line) => !current.includes(line)),
-    );
+    requireKept(others.filter((line) => !current.includes(line)));
   });
+}
+
+function requireKept(missing: readonly string[]): void {
+  requireNone(
+    'missing',
+    missing.filter((name) => !REMOVED.includes(name)),
+  );
 }
 
 async function missingOfCommand(line: string, testbed: Testbed): Promise<readonly string[]> {
