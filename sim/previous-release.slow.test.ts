@@ -90,7 +90,7 @@ function errorOf(schema: Schema, { kind, id, fields }: Draft): string | undefine
   return schema.malformed(kind, id, fields) ?? schema.invalid({ kind, id, fields });
 }
 
-const entryPoint = pathToFileURL(await installRelease(RELEASES.at(-1)!, tempDir()));
+const entryPoint = pathToFileURL(installRelease(RELEASES.at(-1)!, tempDir()));
 const load = (file: string) => import(new URL(`../core/${file}`, entryPoint).href);
 const previous: Schema = (await load('modules.js')).SCHEMA;
 const previousJoin: typeof joinFields = (await load('crdt/merge.js')).joinFields;
