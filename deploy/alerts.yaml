@@ -89,7 +89,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $labels.instance }} cannot reach node {{ with printf "akamu_gossip_peer_info{peer=%q}" $labels.peer | query }}{{ . | first | label "name" }}{{ else }}{{ $labels.peer }}{{ end }}'
-          description: 'Run `akamu cluster status`. If the node is running, check for a firewall between the two. If it is permanently gone, remove it with `akamu node remove`.'
+          description: 'Run `akamu cluster status`, which names the cause and the fix. If the node is running, a firewall may be between the two, or one of them may need an upgrade.'
       - alert: AkamuWritesUnreplicated
         expr: 'rate(akamu_gossip_acknowledgements_total{outcome!="replicated"}[10m]) > 0'
         for: 15m

@@ -172,7 +172,15 @@ function answers(t: string): readonly unknown[] {
   const order = { ...common, certificate: t, authorizations: [authorization] };
   const member = { node: t, url: t, reachable: true, lastExchangeMs: 1, lagEvents: null };
   const others = [{ ...member, digest: t, clockSkewSecs: 1 }];
-  const status = { node: t, url: t, ready: false, reason: t, members: others, strangers: [t] };
+  const status = {
+    ...NODE_A,
+    node: t,
+    url: t,
+    ready: false,
+    reason: t,
+    members: others,
+    strangers: [t],
+  };
   return [
     {
       ...{ countedMs: 1, valid: 1, accounts: 1, reasons: [{ type: t, words: t, count: 1 }] },

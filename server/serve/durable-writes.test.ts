@@ -128,16 +128,15 @@ const JOURNAL: Record<string, Writer> = {
     leaves: { 'j.7.damaged.accepted': 'copy' },
     renames: ['j.7.damaged.accepted'],
   },
-  'the new names of a held journal and of a finding': {
-    files: { 'held.log': 'held', 'former.7.damaged': 'copy' },
+  'the new name of a finding': {
+    files: { 'former.7.damaged': 'copy' },
     prepare: () => {
       const replay = [{ file: 'former.log', owner: OWNER, missing: [] }];
-      const hold = [{ file: 'held.log', place: 'other', journal: 'k', owner: OWNER }];
-      const sources = { replay, hold, obsolete: [], ancestry: NO_ANCESTRY };
+      const sources = { replay, hold: [], obsolete: [], ancestry: NO_ANCESTRY };
       return () => tidyDirectory(LOCATION, sources as never);
     },
-    leaves: { 'held.k.earlier': 'held' },
-    renames: [ownFile(LOCATION).replace(/log$/, '7.damaged'), 'held.k.earlier'],
+    leaves: { [ownFile(LOCATION).replace(/log$/, '7.damaged')]: 'copy' },
+    renames: [ownFile(LOCATION).replace(/log$/, '7.damaged')],
   },
 };
 

@@ -28,7 +28,7 @@ const FAULT_NAMES: { readonly [kind: string]: string } = {
   disk: 'disk fault',
   empty: 'disk wipe',
   damage: 'lost record',
-  protocol: 'other protocol',
+  protocol: 'protocol change',
   link: 'bad link',
   message: 'message fault',
   stop: 'exit',
@@ -115,7 +115,7 @@ function detailsText(decision: Decision): string {
     case 'clone':
       return `of n${decision.source}, down for ${durationText(decision.downUs)}`;
     case 'protocol':
-      return `${decision.newer ? 'newer' : 'older'} for ${durationText(decision.forUs)}`;
+      return `to ${decision.newer ? 'a newer' : 'an older'} one for ${durationText(decision.forUs)}`;
     case 'partition': {
       const sides = [nodesText(decision.from), nodesText(decision.to)];
       const { bothWays, firewall = 'none', forUs } = decision;

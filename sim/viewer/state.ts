@@ -52,7 +52,7 @@ export const BAND_COLOURS: { readonly [kind: string]: string } = {
   restore: 'disk',
   'disk wipe': 'disk',
   clone: 'disk',
-  'other protocol': 'cut',
+  'protocol change': 'cut',
   partition: 'cut',
   join: 'start',
   'bad link': 'link',

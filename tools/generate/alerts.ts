@@ -121,7 +121,7 @@ export const ALERTS: readonly Alert[] = [
     severity: 'critical',
     finding: 'node-unreachable',
     summary: `{{ $labels.instance }} cannot reach node ${PEER_NAME}`,
-    fix: 'Run `akamu cluster status`. If the node is running, check for a firewall between the two. If it is permanently gone, remove it with `akamu node remove`.',
+    fix: 'Run `akamu cluster status`, which names the cause and the fix. If the node is running, a firewall may be between the two, or one of them may need an upgrade.',
   },
   {
     alert: 'AkamuWritesUnreplicated',

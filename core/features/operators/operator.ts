@@ -64,7 +64,7 @@ function selectAll(tx: Transaction, selection: Selection): readonly StoredRecord
 /** Format 6 nodes put this before the hashes of an operator who is limited to some CAs. */
 const LIMITED = 'limited-';
 
-/** A token that expires keeps its hash in `token`, so a node that would ignore the expiry rejects it. */
+/** A token that expires is stored with its hash in `token`, and a placeholder in `hash`. */
 const isExpiring = object({ token: hash, days: count, expiresMs: time });
 
 /** The value of `credential` for a new token. It never expires if `days` is 0. */

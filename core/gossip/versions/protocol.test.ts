@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { ValueOf } from '../../modules.ts';
 import { incomingPoll } from '../../testing/calls.ts';
-import { Client } from '../../testing/client.ts';
+import { administer, Client } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { PROTOCOL } from './protocol.ts';
 
@@ -26,9 +26,7 @@ function mixed(protocol: number): Cluster {
 }
 
 function memberOf(cluster: Cluster, node: string, peer: string) {
-  const { members } = JSON.parse(
-    String(cluster.rig(node).administer({ kind: 'status' })!.body),
-  ) as ValueOf<'status'>;
+  const { members } = administer(cluster.rig(node), { kind: 'status' }).body as ValueOf<'status'>;
   return members.find((member) => member.node === peer)!;
 }
 
@@ -139,7 +137,24 @@ test('a new node does not serve without the data of a cluster that it cannot syn
   cluster.restart('c', {});
   cluster.run(120);
   assert.not(cluster.rig('c').node.ready);
-  assert.is(memberOf(cluster, 'c', 'a').otherProtocol, PROTOCOL);
+  const refused = administer(cluster.rig('c'), { kind: 'stop-waiting' });
+  assert.is(refused.status, 409);
+  assert.match(
+    refused.body['error'],
+    `speaks protocol ${PROTOCOL} and this node protocol ${PROTOCOL + 1}`,
+  );
+  assert.not(
+    cluster.rig('c').logs.some(({ fields }) => /stop-waiting/.test(String(fields?.['fix']))),
+  );
+});
+
+test('a rekey is refused while a member could not fetch its share', () => {
+  const cluster = mixed(PROTOCOL - 1);
+  const attempt = () => administer(cluster.rig('a'), { kind: 'rekey-members' });
+  assert.match(attempt().body['error'], `http://c speaks protocol ${PROTOCOL - 1}`);
+  restart(cluster, 'c', PROTOCOL);
+  cluster.run(2);
+  assert.is(attempt().status, 200);
 });
 
 test.run();

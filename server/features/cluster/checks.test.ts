@@ -76,6 +76,7 @@ test('a peer with another protocol is reported with both, and with the node to u
       finding!.details![0]!,
       `speaks protocol ${otherProtocol} and this node protocol 5`,
     );
+    assert.is(finding!.message, 'Node beta speaks another protocol');
     assert.match(finding!.fix, `upgrade ${older}`);
     assert.not.match(finding!.fix, 'remove');
   }
@@ -218,7 +219,7 @@ test('without a majority no node is blamed, and a long list shows only what diff
       { nodes: ['A'], value: ours },
       { nodes: ['B'], value: theirs },
     ];
-    const settingsDrift = [{ setting: 'x', nodes: [{ node: 'B' }], groups }];
+    const settingsDrift = [{ setting: 'x', compared: 'value', nodes: [{ node: 'B' }], groups }];
     const { message, details } = findingsOf({ settingsDrift })[0]!;
     assert.is(message, 'x differs between alpha (this node) and beta');
     return details!.map((line) => line.replace(/^.*?: /, ''));

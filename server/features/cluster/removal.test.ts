@@ -51,6 +51,16 @@ test('a new node removes a peer that may have its data only with force', async (
   assert.equal(await outcome(null, true), REMOVED);
 });
 
+test('a node with another protocol is removed only with force, even while it is stopped', async () => {
+  const refused = { members: [{ node: 'b', url: 'http://b.test', otherProtocol: 4 }] };
+  for (const responder of ['b', undefined])
+    assert.match(
+      String((await remove([NO_LOG], false, responder, refused)).outcome),
+      'another protocol',
+    );
+  assert.equal((await remove([NO_LOG], true, undefined, refused)).outcome, REMOVED);
+});
+
 test('a removal that ends the log needs force, and says so', async () => {
   const logs = [logWith('abc', 'ab')];
   assert.match(String((await remove(logs)).outcome), 'would end the issuance log');

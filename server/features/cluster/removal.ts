@@ -1,4 +1,4 @@
-// Removes a member, unless it still runs, or this node or the issuance log cannot do without it.
+// Removes a member, unless it still runs or cannot sync, or this node or the issuance log needs it.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { done, refusal } from '../../../core/runtime/result.ts';
@@ -16,6 +16,11 @@ const HOLDS_DATA = refusal(
   "this node's download of the cluster's data is incomplete, and that node may have the rest",
   'start it, or run the command on a node that is ready; if all are lost, first run: ' +
     'akamu node stop-waiting',
+);
+const OTHER_PROTOCOL = refusal(
+  'conflict',
+  'that node speaks another protocol, so it may have certificates that no other node has',
+  `upgrade the older node, and let them sync first; if it is lost, ${USE_FORCE}`,
 );
 const WOULD_END_LOG = refusal(
   'conflict',
@@ -55,8 +60,9 @@ async function refuseMember({ command, cluster }: OperatorSide, node: string) {
   const answer = cluster && (await command({ kind: 'status' }));
   if (!answer?.ok) return undefined;
   const { members, awaitsData, source } = answer.value;
-  const url = members.find((member) => member.node === node)?.url;
+  const { url, otherProtocol } = members.find((member) => member.node === node) ?? {};
   if (url === undefined) return undefined;
+  if (otherProtocol !== undefined) return OTHER_PROTOCOL;
   // It is called now, because the last sync may be old.
   try {
     if ((await cluster?.calls.identify(url))?.node === node) return STILL_RUNNING;

@@ -10,12 +10,16 @@ import { crlOf, issue, onHost, post, problemsAfterSync, revoke } from './testing
 const MISSING: AsideFile = { file: 'journal.100.missing', reason: 'missing', sinceMs: 100 };
 const STARTED_MS = 200;
 
-const endsWith = (toMs: number) =>
-  wasAsideAccepted(MISSING, STARTED_MS, { periods: [{ fromMs: 0, toMs }], accepted: {} });
+const endsWith = (...periods: { fromMs: number; toMs: number }[]) =>
+  wasAsideAccepted(MISSING, STARTED_MS, { periods, accepted: {} });
+
+test('the uptimes that release 0.8 sends end nothing', () => {
+  assert.not(endsWith({ fromMs: 0, toMs: 0 }, { fromMs: 50, toMs: 300 }));
+});
 
 test('a loss that was accepted on a peer counts only if this node had started by then', () => {
-  assert.not(endsWith(150));
-  assert.ok(endsWith(250));
+  assert.not(endsWith({ fromMs: 0, toMs: 150 }));
+  assert.ok(endsWith({ fromMs: 0, toMs: 250 }));
 });
 
 test(

@@ -14,7 +14,7 @@ import { TERM_FAMILIES, type TermFamily } from './missing-terms.ts';
 type Indexer = Pick<OperatorSide, 'records' | 'addTerms'>;
 
 interface Run {
-  /** A run counts for one connection, because an earlier release may write between connections. */
+  /** A run counts for one connection, because an old backup may be restored between connections. */
   readonly records: Indexer['records'];
   readonly done: Promise<void>;
 }

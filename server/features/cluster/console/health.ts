@@ -4,7 +4,7 @@
 // Never here: the cluster's rules (core/features/cluster/commands.ts says what the answer holds).
 
 import { DUPLICATE_FIX } from '../../../../core/gossip/members/duplicates.ts';
-import { protocolFix } from '../../../../core/gossip/versions/protocol.ts';
+import { explainOtherProtocol } from '../../../../core/gossip/versions/protocol.ts';
 import type { NextStep } from '../../../../core/lib/explanation.ts';
 import { formatDuration, formatOffset, pluralize } from '../../../../core/lib/time.ts';
 import { OUTDATED_PEER, OUTDATED_SECRET } from '../../../../io/peer/contact-errors.ts';
@@ -200,8 +200,11 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
       OUTDATED_PEER.fix,
     );
   if (otherProtocol !== undefined) {
-    const text = `${withUrl(name, url)} speaks protocol ${otherProtocol} and this node protocol ${status.protocol}, so they do not sync`;
-    const fix = protocolFix(status.protocol, otherProtocol);
+    const { problem: text, fix } = explainOtherProtocol(
+      withUrl(name, url),
+      status.protocol,
+      otherProtocol,
+    );
     const problem: Problem = { code: 'node-unreachable', subject: node, text, fix };
     return { text: `protocol ${otherProtocol}`, tone: 'bad', problem };
   }

@@ -19,6 +19,7 @@ import { MemoryStore } from '../../../../io/store/memory.ts';
 import { ReaderOnDemand } from '../../../../io/store/reader.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { rendered } from '../../../api/answer.ts';
+import { RELEASE_PARAMETER } from '../../../api/release.ts';
 import type { RouteRequest } from '../../../api/route.ts';
 import { createRouter } from '../../../api/router.ts';
 import { readQuery } from '../../../api/shape.ts';
@@ -81,6 +82,7 @@ export class LogNode {
       const [found] = createRouter(ROUTES)(pathname);
       if (found === undefined) return void reply.writeHead(404).end();
       const { route, params } = found;
+      searchParams.delete(RELEASE_PARAMETER);
       const request = {
         params: Object.fromEntries(params),
         query: readQuery(route.query, searchParams),
