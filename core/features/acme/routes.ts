@@ -51,7 +51,6 @@ import {
   hasSigner,
   type SignedRequest,
   type Signer,
-  type Wait,
   type WithPayload,
   withCurrentAccount,
 } from './request.ts';
@@ -84,6 +83,8 @@ interface Route {
   /** Set if a GET needs only the policy. */
   readonly runWithoutNode?: (call: CaCall) => Outcome;
 }
+
+type Wait = Outcome & { readonly kind: 'wait' };
 
 /** A request that the throttle did not admit is queued, handed back or refused. */
 type Deferred =
@@ -311,7 +312,6 @@ function runRoute(
   if (web.method !== 'POST') return route.run({ tx, policy, web, ids, query, signed: undefined });
   const signer = route.signer === 'none' ? 'either' : route.signer;
   const request = signedRequest(tx, input, signer);
-  if ('kind' in request) return request;
   checkPayload(route, request);
   return route.run({ tx, policy, web, ids, query, signed: request });
 }
@@ -329,16 +329,11 @@ function defer(tx: Transaction, { request, via }: ClientRequest, work: Work): De
 const signedOf = slot((_: Memory): { request?: SignedRequest } => ({}));
 
 /** Authenticates only once, however often the input runs. The account may change in between. */
-function signedRequest(
-  tx: Transaction,
-  input: ClientRequest,
-  signer: Signer,
-): SignedRequest | Wait {
+function signedRequest(tx: Transaction, { web }: ClientRequest, signer: Signer): SignedRequest {
   const signed = signedOf(tx.memory);
   if (signed.request !== undefined) return withCurrentAccount(tx, signed.request);
-  const request = authenticate(tx, input, signer);
-  if (!('kind' in request)) signed.request = request;
-  return request;
+  signed.request = authenticate(tx, web, signer);
+  return signed.request;
 }
 
 function checkPayload(route: Route, request: SignedRequest): void {
