@@ -244,7 +244,9 @@ test('local durability and a cluster of one are not throttled', () => {
 test('a node that has stopped serving refuses the orders in its queue', () => {
   const { cluster, a, client } = started();
   const queued = order(client, LIMITS.throttleBurst + 1).slice(-1);
-  a.submit({ kind: 'duplicate', url: 'http://copy' });
+  assert.equal(statuses(a, queued), [undefined]);
+  cluster.rig('b').administer({ kind: 'remove', node: 'a' });
+  cluster.deliver();
   cluster.pass(LIMITS.throttleLagMs);
   assert.equal(statuses(a, queued), [503]);
 });
