@@ -117,10 +117,10 @@ export class Traffic {
   }
 
   #noteProtocol(input: Input): void {
-    const protocol = protocolIn(input);
+    const own = this.gossip.membership.announcements.own.protocol;
+    const protocol = protocolIn(input, own);
     if (protocol === undefined || !('from' in input)) return;
-    const isOurs = protocol === this.gossip.membership.announcements.own.protocol;
-    this.to(input.from as string).otherProtocol = isOurs ? undefined : protocol;
+    this.to(input.from as string).otherProtocol = protocol === own ? undefined : protocol;
   }
 
   #follow(effect: Effect): void {
@@ -139,10 +139,10 @@ export class Traffic {
   }
 }
 
-/** The protocol that an input names, if it is a sync message. */
-export function protocolIn(input: Input): number | undefined {
+/** The protocol of a sync message. A peer that asks for whole vectors has accepted `own`. */
+export function protocolIn(input: Input, own: number): number | undefined {
   if (input.kind === 'sync-request') return protocolOfRequest(input.ask);
-  return input.kind === 'sync-response' ? protocolOfResponse(input.page) : undefined;
+  return input.kind === 'sync-response' ? (protocolOfResponse(input.page) ?? own) : undefined;
 }
 
 /** A checker's view of one process in a cluster. */

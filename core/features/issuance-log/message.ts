@@ -42,7 +42,7 @@ const NAME = /^[A-Za-z0-9_-]{1,64}$/;
 /** The entry's name, as in `LoggedEntry`, followed by the entry itself. */
 const ENTRY = /^(?:(?:[0-9a-f]{2}){0,20}|order:[\x21-\x7e]{1,200}) [A-Za-z0-9+/]+={0,2}$/;
 
-export function questionToJson(request: LogQuestion): Json {
+export function questionToJson(request: LogQuestion): JsonObject {
   const { log, place, head } = request;
   if (request.kind === 'learn') return { log, place, head, kind: 'learn', have: request.have };
   const { question } = request;

@@ -26,7 +26,9 @@ import type { SlotEffect } from './write-slot.ts';
 
 function sendPoll(tx: Transaction, cluster: Gossip, to: string, question: LogQuestion): void {
   const url = cluster.membership.urlOf(to);
-  const body = { question: questionToJson(question) };
+  // The peer may not have seen a sync message of this process yet.
+  const { protocol } = cluster.membership.announcements.own;
+  const body = { question: { ...questionToJson(question), protocol } };
   tx.emit({ kind: 'call', method: 'poll', peer: to, url, body });
 }
 

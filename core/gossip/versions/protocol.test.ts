@@ -113,6 +113,18 @@ test("a refused peer's forwarded requests and polls are turned away", () => {
   assert.equal(outcomeFrom('c'), [true, false]);
 });
 
+test('a poll in another protocol is turned away, even before a sync has shown that', () => {
+  const cluster = new Cluster(['a', 'b']);
+  cluster.run(3);
+  const rig = cluster.rig('a');
+  const replies = [PROTOCOL, PROTOCOL + 1].map((protocol) => {
+    rig.effects.length = 0;
+    rig.submit(incomingPoll(1_000_000, 'b', { protocol }));
+    return rig.effects.some(({ kind }) => kind === 'reply');
+  });
+  assert.equal(replies, [true, false]);
+});
+
 test('a nonce of a refused peer gets badNonce, and is not forwarded', () => {
   const cluster = mixed(PROTOCOL + 1);
   const client = Client.registered(cluster.rig('a'));

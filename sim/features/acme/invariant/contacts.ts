@@ -58,7 +58,7 @@ export class Contacts {
     if (input.kind === 'tick') this.#live = this.#liveAt(now.monoMs);
     if ('from' in input && typeof input.from === 'string') {
       this.#deferred.add(input.from);
-      const protocol = protocolIn(input);
+      const protocol = protocolIn(input, this.#node.protocol!);
       if (protocol === this.#node.protocol) this.#refused.delete(input.from);
       else if (protocol !== undefined) this.#refused.add(input.from);
       if (this.#refused.has(input.from)) this.#arrivedMonoMs.delete(input.from);
