@@ -10,6 +10,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../core/testing/skip.ts';
 import { tempDir } from '../io/testing/temp-dir.ts';
+import { NODE_A } from './features/cluster/testing/status.ts';
 
 const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
 const SIMULATOR = fileURLToPath(new URL('../sim/bundle.js', import.meta.url));
@@ -40,8 +41,7 @@ test('a reader that closes the pipe early is not an error', () => {
 
 test('watching the status ends when the output pipe closes', async () => {
   const directory = tempDir();
-  const status = { node: 'a', url: 'b', ready: true, members: [], strangers: [], removed: [] };
-  const server = createServer((_, reply) => void reply.end(JSON.stringify(status)));
+  const server = createServer((_, reply) => void reply.end(JSON.stringify(NODE_A)));
   try {
     const socket = join(directory, 'admin.sock');
     await new Promise<void>((resolve) => server.listen(socket, resolve));

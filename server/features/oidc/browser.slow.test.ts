@@ -44,7 +44,7 @@ suiteInChromium('single sign-on', (test, startBrowser) => {
       const b = await start('b', { settings, port, gossip: { peers: [a.url] } });
       const browser = await startBrowser();
       atEnd(() => browser.close());
-      await untilShown(b, '/admin/gossip/status', '"single-sign-on","enabled":true');
+      await untilShown(b, '/admin/gossip/status', '"reachable":true');
       const shows = (selector: string, text: string) => {
         return browser.until(
           `document.querySelector('${selector}')?.textContent.includes('${text}')`,
