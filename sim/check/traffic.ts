@@ -139,10 +139,10 @@ export class Traffic {
   }
 }
 
-/** The protocol of a sync message. A peer that asks for whole vectors has accepted `own`. */
+/** The protocol of a sync message. One that names none, such as a removal notice, counts as `own`. */
 export function protocolIn(input: Input, own: number): number | undefined {
-  if (input.kind === 'sync-request') return protocolOfRequest(input.ask);
-  return input.kind === 'sync-response' ? (protocolOfResponse(input.page) ?? own) : undefined;
+  if (input.kind === 'sync-request') return protocolOfRequest(input.ask) || own;
+  return input.kind === 'sync-response' ? protocolOfResponse(input.page) || own : undefined;
 }
 
 /** A checker's view of one process in a cluster. */

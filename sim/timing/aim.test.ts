@@ -19,7 +19,7 @@ test('default seeds aim at every window, and aim every kind of fault that has a 
   const kinds = [...new Set(faults.map(({ kind }) => kind))].sort().join(' ');
   assert.is(
     kinds,
-    'clock clone crash damage disk empty link message partition pause reload restore',
+    'clock clone crash damage disk empty link message partition pause protocol reload restore',
   );
 });
 

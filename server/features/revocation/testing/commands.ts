@@ -2,6 +2,7 @@
 
 import { parseCrl, type RevocationList } from '../../../../io/pki/x509/crl-reader.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { RELEASE_PARAMETER } from '../../../api/release.ts';
 import { AdminFailure } from '../../../cli/admin-client.ts';
 import { adminConfig, runCommand } from '../../../cli/testing/command.ts';
 import type { Member } from '../../../testing/member.ts';
@@ -19,7 +20,9 @@ export async function akamuAt(
   const { code, out, err } = await runCommand([...args, '--config', file], {
     hostProof: async (_, { method, target, body }) => {
       try {
-        beforeRequest(`${method} ${target}`);
+        const url = new URL(target, 'http://admin');
+        url.searchParams.delete(RELEASE_PARAMETER);
+        beforeRequest(`${method} ${url.pathname}${url.search}`);
       } catch (error) {
         throw new AdminFailure(String(error), { answer: {}, status: 503 });
       }
