@@ -1,6 +1,7 @@
 // Checks that a strict node stores a manual certificate only if a peer has synced with it since the
 // command arrived. Without a peer, the operator gets an error in place of the certificate and its key.
-// Misses: a command that arrives while the node is reading, perhaps for a sync.
+// Misses: a command that arrives while the node is reading, perhaps for a sync, or in the millisecond
+// in which a sync has ended. The node's clock cannot tell which came first.
 
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
@@ -15,16 +16,18 @@ class Process implements Judge {
   /** By request, whether a sync message has come since. */
   readonly #open = new Map<number, boolean>();
   #wasLoading = false;
+  #syncedMonoMs: number | undefined;
 
   constructor(traffic: Traffic) {
     this.#traffic = traffic;
   }
 
-  judge({ node, input, effects }: Observed<'step'>, world: WorldView): Finding | undefined {
+  judge({ node, input, effects, now }: Observed<'step'>, world: WorldView): Finding | undefined {
     if (durabilityOf(world.options) !== 'strict') return undefined;
     if (input.kind === 'command' && input.command.kind === 'issue-manually')
-      this.#open.set(input.request, this.#wasLoading);
+      this.#open.set(input.request, this.#wasLoading || this.#syncedMonoMs === now.monoMs);
     this.#wasLoading = this.#traffic.isLoading;
+    if (input.kind === 'sync-response') this.#syncedMonoMs = now.monoMs;
     if (input.kind === 'sync-request' || input.kind === 'sync-response')
       for (const request of this.#open.keys()) this.#open.set(request, true);
     for (const effect of effects) {
