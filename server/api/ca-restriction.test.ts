@@ -9,8 +9,8 @@ import { certificateGroups } from '../../core/features/acme/records/certificate-
 import { toBase64 } from '../../core/lib/bytes.ts';
 import { mayAct, type Role } from '../../core/lib/role.ts';
 import { fromPem } from '../../io/pki/pem.ts';
+import { newKey } from '../ca/leaves/key-bundle.ts';
 import { UI } from '../console/paths.ts';
-import { newKey } from '../features/ca/authority/leaves/key-bundle.ts';
 import { PAGES, ROUTES } from '../routes.ts';
 import { fixSuite } from '../testing/fixes.ts';
 import type { Member } from '../testing/member.ts';

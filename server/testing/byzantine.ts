@@ -15,8 +15,8 @@ import { openChannel } from '../../io/peer/channel/open-channel.ts';
 import { PeerClient, type PeerResponse } from '../../io/peer/https-client.ts';
 import { makeNodeKeys } from '../../io/peer/identity/node-keys.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../io/peer/paths.ts';
-import { firstSecret } from '../features/ca/authority/files/cluster-secret-file.ts';
-import { openCa } from '../features/ca/authority/testing/open-ca.ts';
+import { firstSecret } from '../ca/files/cluster-secret-file.ts';
+import { openCa } from '../ca/testing/open-ca.ts';
 import { configOf } from './member.ts';
 
 const LIMITS = {

@@ -16,8 +16,8 @@ import { makeIssuer } from '../../io/pki/x509/issuer.ts';
 import { type CaKey, readCaKey } from '../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../io/pki/x509/name.ts';
-import { issueLeaf, type LeafAuthority } from '../../server/features/ca/authority/leaves/issue.ts';
-import { planRoot } from '../../server/features/ca/authority/profile.ts';
+import { issueLeaf, type LeafAuthority } from '../../server/ca/leaves/issue.ts';
+import { planRoot } from '../../server/ca/profile.ts';
 import { readToken, SEALING_KEY, type SimCrypto, type SimKey } from '../features/acme/crypto.ts';
 
 /** The PKCS#8 prefix of a 32-byte Ed25519 private key (RFC 8410 §7). */

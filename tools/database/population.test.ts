@@ -13,7 +13,7 @@ import { toBase64Url } from '../../core/lib/bytes.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { sha256 } from '../../io/pki/crypto/primitives.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
-import { openCa } from '../../server/features/ca/authority/testing/open-ca.ts';
+import { openCa } from '../../server/ca/testing/open-ca.ts';
 import { makeCsr } from '../rig/csr.ts';
 import { DerTemplate } from './der-template.ts';
 import { type Models, nameOf, populate } from './population.ts';

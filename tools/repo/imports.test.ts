@@ -11,10 +11,13 @@ type Graph = ReadonlyMap<string, readonly string[]>;
 
 /** The generic core, the ports, the server's frames and the simulator's engine. */
 const GENERIC = [
-  /^(?:core|server)\/(?!features\/|serve\/)[^/]+\//,
+  /^(?:core|server)\/(?!features\/|serve\/|ca\/)[^/]+\//,
   /^io\//,
   /^sim\/(?:lib|plan|timing|world|trace|check|invariant)\/|^sim\/(?:run|simulation|faults|outage)\.ts/,
 ];
+
+/** The layer between the generic code and the server's features: keys, chains and signing. */
+const CA_LAYER = /^server\/ca\/|^core\/features\/ca\//;
 
 /** A feature may import those before it, in core, server and sim alike. The server lacks `kv`. */
 const ORDER = ['kv', ...FEATURES.map(({ name }) => name)];
@@ -27,6 +30,15 @@ test('no files import each other in a cycle', () => {
 
 test('generic code imports no feature, and a feature only earlier ones', () => {
   assert.equal([...IMPORTS.keys()].filter(importsUpward), []);
+});
+
+test("server/ca imports only generic code and the CA's part of the core", () => {
+  const targets = [...IMPORTS].flatMap(([path, to]) => (path.startsWith('server/ca/') ? to : []));
+  assert.ok(targets.length > 0);
+  assert.equal(
+    targets.filter((path) => !isGeneric(path) && !CA_LAYER.test(path)),
+    [],
+  );
 });
 
 test('no folders import each other in a cycle', () => {

@@ -2,8 +2,8 @@
 // costs far less than a command, and needs neither an operator nor a node that is ready.
 
 import { join } from 'node:path';
+import { readSecretFile } from '../../server/ca/files/cluster-secret-file.ts';
 import type { SignedRequest } from '../../server/cli/command.ts';
-import { readSecretFile } from '../../server/features/ca/authority/files/cluster-secret-file.ts';
 import { hostProof } from '../../server/features/operators/host-proof.ts';
 
 const TIMEOUT_MS = 30_000;

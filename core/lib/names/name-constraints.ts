@@ -1,6 +1,6 @@
 // Checks names against the name constraints of a CA's chain (RFC 5280 §4.2.1.10). Clients reject a
 // certificate that violates them, so such orders are rejected up front. The constraints are parsed
-// in server/features/ca/authority/chain/limits.ts.
+// in server/ca/chain/limits.ts.
 // Invariant: every verifier accepts a name that passes here, however it treats wildcards.
 
 import type { Identifier, IdentifierType } from './identifier.ts';

@@ -3,7 +3,7 @@
 // then outlives that key. Each rotation adds a random seed. Earlier seeds are kept, to open what was
 // encrypted before.
 // Invariant: a secret only grows, and two nodes with the same seeds agree on the current one.
-// Never here: where it is stored (server/features/ca/authority/files/cluster-secret-file.ts).
+// Never here: where it is stored (server/ca/files/cluster-secret-file.ts).
 
 import type { Secret } from '../../../core/channel/secrets.ts';
 import { compareText } from '../../../core/crdt/canonical.ts';

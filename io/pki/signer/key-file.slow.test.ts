@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../core/testing/skip.ts';
-import { path, succeeds } from '../../../server/features/ca/authority/testing/openssl.ts';
+import { path, succeeds } from '../../../server/ca/testing/openssl.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { generateCaKey } from '../x509/keys.ts';
 import { keyFileText } from './key-file.ts';

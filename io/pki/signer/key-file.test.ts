@@ -4,7 +4,7 @@ import crypto, { createPrivateKey, randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { path } from '../../../server/features/ca/authority/testing/openssl.ts';
+import { path } from '../../../server/ca/testing/openssl.ts';
 import { throwSystemError, withStub } from '../../testing/builtin-stub.ts';
 import { useCheapPassphrases } from '../../testing/cheap-passphrases.ts';
 import { encryptWithPassword } from '../pbes2.ts';

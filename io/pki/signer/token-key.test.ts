@@ -7,14 +7,14 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../core/testing/skip.ts';
-import { runCommand } from '../../../server/cli/testing/command.ts';
-import { createCas, enter, put } from '../../../server/cli/testing/node-directory.ts';
 import {
   firstSecret,
   portableSecretFile,
   readSecretFile,
   writeSecretFile,
-} from '../../../server/features/ca/authority/files/cluster-secret-file.ts';
+} from '../../../server/ca/files/cluster-secret-file.ts';
+import { runCommand } from '../../../server/cli/testing/command.ts';
+import { createCas, enter, put } from '../../../server/cli/testing/node-directory.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
 import { generateCaKey } from '../x509/keys.ts';
 import { SignerUnavailable } from '../x509/signer.ts';

@@ -4,7 +4,7 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
-import { planIntermediate, planRoot } from '../../../server/features/ca/authority/profile.ts';
+import { planIntermediate, planRoot } from '../../../server/ca/profile.ts';
 import { bitString, explicit, integer, nullValue, sequence, time } from '../der.ts';
 import { fromPem, toPem } from '../pem.ts';
 import { parseCertificate, readCertificate, signCertificate } from './certificate.ts';

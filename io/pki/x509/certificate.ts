@@ -1,7 +1,7 @@
 // Builds, signs and parses certificates (RFC 5280 §4.1).
 // Invariant: a certificate contains exactly its plan, so the same plan and a deterministic key give
 // the same bytes.
-// Never here: what a certificate should contain (server/features/ca/authority/profile.ts, server/features/ca/authority/leaves/lint.ts).
+// Never here: what a certificate should contain (server/ca/profile.ts, server/ca/leaves/lint.ts).
 
 import { hash, X509Certificate } from 'node:crypto';
 import { equalBytes, toHex } from '../../../core/lib/bytes.ts';

@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { AssertionFailure } from '../../../core/lib/assert.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
-import { planRoot } from '../../../server/features/ca/authority/profile.ts';
+import { planRoot } from '../../../server/ca/profile.ts';
 import { contextTag, TAG } from '../der.ts';
 import { DerReader, isDer, readChildren, readDer, readTime, readUnsigned } from '../der-reader.ts';
 import { signCertificate } from './certificate.ts';

@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { planRoot } from '../../../server/features/ca/authority/profile.ts';
+import { planRoot } from '../../../server/ca/profile.ts';
 import { toPem } from '../pem.ts';
 import { readCertificate, signCertificate } from './certificate.ts';
 import { readCsr } from './csr.ts';

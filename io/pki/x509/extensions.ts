@@ -1,6 +1,6 @@
 // X.509 extensions (RFC 5280 §4.2): the encodings this CA writes.
 // Invariant: each function returns one whole Extension, with the criticality RFC 5280 asks for.
-// Never here: which certificate gets which extension (server/features/ca/authority/profile.ts), reading
+// Never here: which certificate gets which extension (server/ca/profile.ts), reading
 // (extension-reader.ts).
 
 import type { Identifier } from '../../../core/lib/names/identifier.ts';

@@ -3,9 +3,9 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { createCa } from '../../ca/files/create.ts';
 import type { Config } from '../../config/config.ts';
 import { renderErrors } from '../../config/error.ts';
-import { createCa } from '../../features/ca/authority/files/create.ts';
 import { isAbsent } from '../../features/ca/existing.ts';
 import { newCaConfig } from '../../features/ca/plain-config.ts';
 import { defaultFirst } from '../../features/ca/settings/cas.ts';

@@ -22,9 +22,9 @@ import { readBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { writeSecretFile } from '../../ca/files/cluster-secret-file.ts';
 import { createCas, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 import { Member } from '../../testing/member.ts';
-import { writeSecretFile } from '../ca/authority/files/cluster-secret-file.ts';
 import { akamu } from '../journal/testing/host.ts';
 import { unsealFiles } from './node-files.ts';
 

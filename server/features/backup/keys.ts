@@ -14,14 +14,10 @@ import type { CaKey } from '../../../io/pki/x509/keys.ts';
 import { attempt } from '../../../io/pki/x509/refusal.ts';
 import { MAX_PAGE_RECORDS, rowToRecord } from '../../../io/store/row.ts';
 import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
+import { firstSecret, parseSecret, secretBlock } from '../../ca/files/cluster-secret-file.ts';
+import { keyIdsOf } from '../../ca/files/database-match.ts';
+import { matchIssuer, parseCertificates } from '../../ca/files/read.ts';
 import type { Config } from '../../config/config.ts';
-import {
-  firstSecret,
-  parseSecret,
-  secretBlock,
-} from '../ca/authority/files/cluster-secret-file.ts';
-import { keyIdsOf } from '../ca/authority/files/database-match.ts';
-import { matchIssuer, parseCertificates } from '../ca/authority/files/read.ts';
 import { identify } from '../ca/former-ids.ts';
 import { type CaConfig, clusterSecretFile } from '../ca/settings/cas.ts';
 import { type CaMetadata, decodeMetadata } from '../ca/stored-format.ts';

@@ -14,13 +14,10 @@ import { seal, unseal } from '../../../io/pki/crypto/sealing.ts';
 import { encryptedKeyText } from '../../../io/pki/signer/key-file.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
+import { encryptedSecretText, portableSecretFile } from '../../ca/files/cluster-secret-file.ts';
 import type { Config } from '../../config/config.ts';
 import { fileSettings, isCertificateFile } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
-import {
-  encryptedSecretText,
-  portableSecretFile,
-} from '../ca/authority/files/cluster-secret-file.ts';
 import { pendingExportsFile } from '../ca/key-export.ts';
 import { clusterSecretFile, isJournalSetting } from '../ca/settings/cas.ts';
 import { isCredential, type System, servicePaths } from '../installation/systemd/system.ts';

@@ -6,9 +6,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMetrics } from '../../../io/metrics.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { openCa } from '../../ca/testing/open-ca.ts';
 import { codesOf, runChecks } from '../../testing/checks.ts';
 import { readConfig } from '../../testing/config.ts';
-import { openCa } from './authority/testing/open-ca.ts';
 import { CA_CHECKS } from './checks.ts';
 import { measureCas } from './metrics.ts';
 

@@ -11,9 +11,9 @@ import { toPem } from '../../../io/pki/pem.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import type { OpenedCa } from '../../ca/ca.ts';
+import { leafOf } from '../../ca/testing/leaf.ts';
 import { Member } from '../../testing/member.ts';
-import type { OpenedCa } from './authority/ca.ts';
-import { leafOf } from './authority/testing/leaf.ts';
 import { revokedChainError } from './distrust.ts';
 
 const directory = tempDir();

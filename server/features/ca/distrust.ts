@@ -6,9 +6,9 @@ import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import { type Certificate, parseCertificate } from '../../../io/pki/x509/certificate.ts';
 import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import { isSignedWithKeyOf } from '../../../io/pki/x509/signed-by.ts';
-import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
-import { keyHash } from './authority/history/derive.ts';
-import { type KnownIssuer, uniqueCertificates } from './authority/history/key-history.ts';
+import type { CertificateAuthority, OpenedCa } from '../../ca/ca.ts';
+import { keyHash } from '../../ca/history/derive.ts';
+import { type KnownIssuer, uniqueCertificates } from '../../ca/history/key-history.ts';
 
 type IssuerCertificates = Pick<KnownIssuer, 'id' | 'certificates'>;
 type PresentedCertificate = Certificate | X509Certificate;

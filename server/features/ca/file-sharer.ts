@@ -4,8 +4,8 @@
 import { type CaRecords, NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
 import type { Failure, Fallible } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
+import type { KeyCopy } from '../../ca/files/ca-files.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import type { KeyCopy } from './authority/files/ca-files.ts';
 import { decodeOwner } from './stored-format.ts';
 
 /** Replicates a file of a CA, unless it is stored already. Returns whether it is stored now. */

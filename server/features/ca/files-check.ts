@@ -4,11 +4,11 @@
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import type { CaFiles } from '../../ca/files/ca-files.ts';
+import { openKey } from '../../ca/files/read.ts';
+import { certificatesOf } from '../../ca/history/derive.ts';
+import type { KeyHistory } from '../../ca/history/key-history.ts';
 import { type Check, check, type Finding } from '../../health/check.ts';
-import type { CaFiles } from './authority/files/ca-files.ts';
-import { openKey } from './authority/files/read.ts';
-import { certificatesOf } from './authority/history/derive.ts';
-import type { KeyHistory } from './authority/history/key-history.ts';
 import { versionOf } from './next-keys.ts';
 import { previewFiles } from './preview.ts';
 import type { CaConfig } from './settings/cas.ts';

@@ -7,10 +7,10 @@ import { type CaRevocation, issuerId } from '../../../core/features/ca/records.t
 import { activeIssuer, canIssue } from '../../../core/features/ca/rollover.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
+import { fileId, keyHash } from '../../ca/history/derive.ts';
+import type { KeyHistory } from '../../ca/history/key-history.ts';
 import type { Config } from '../../config/config.ts';
 import { type CaSource, rebuildAuthority } from './authorities.ts';
-import { fileId, keyHash } from './authority/history/derive.ts';
-import type { KeyHistory } from './authority/history/key-history.ts';
 import type { Authorities } from './issuers.ts';
 import { sharedCopy } from './key-copies.ts';
 import { isRetired } from './settings/profiles.ts';

@@ -8,12 +8,12 @@
 import type { CaFile } from '../../../core/features/ca/files.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
+import type { OpenedCa } from '../../ca/ca.ts';
+import { isSameIssuer } from '../../ca/chain/chain.ts';
+import type { KeyCopy } from '../../ca/files/ca-files.ts';
+import type { CaHistory } from '../../ca/history/ca-history.ts';
+import { readableCertificates } from '../../ca/history/chain-record.ts';
 import type { Config } from '../../config/config.ts';
-import type { OpenedCa } from './authority/ca.ts';
-import { isSameIssuer } from './authority/chain/chain.ts';
-import type { KeyCopy } from './authority/files/ca-files.ts';
-import type { CaHistory } from './authority/history/ca-history.ts';
-import { readableCertificates } from './authority/history/chain-record.ts';
 import type { ShareFile } from './file-sharer.ts';
 import type { Authorities } from './issuers.ts';
 import { sharedCopy } from './key-copies.ts';

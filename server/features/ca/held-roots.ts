@@ -3,8 +3,8 @@
 // Invariant: an entry is never changed or removed.
 
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
+import { parseCertificates } from '../../ca/files/read.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
-import { parseCertificates } from './authority/files/read.ts';
 import { type Authorities, everyKey } from './issuers.ts';
 import { peek, readMetadata } from './stored.ts';
 import { decodeMetadata, rootEntry } from './stored-format.ts';

@@ -3,12 +3,12 @@
 
 import { OperatorError, unlessThrown } from '../../../io/operator-error.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import { caPaths } from '../../ca/config.ts';
+import { firstSecret, readSecretFile } from '../../ca/files/cluster-secret-file.ts';
+import { openKey } from '../../ca/files/read.ts';
 import type { SignedRequest } from '../../cli/command.ts';
 import type { Config } from '../../config/config.ts';
 import { hostProof } from '../operators/host-proof.ts';
-import { caPaths } from './authority/config.ts';
-import { firstSecret, readSecretFile } from './authority/files/cluster-secret-file.ts';
-import { openKey } from './authority/files/read.ts';
 import { clusterSecretFile } from './settings/cas.ts';
 
 /** An Authorization header for a request; undefined where this user cannot read the secret. */

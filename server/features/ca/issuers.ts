@@ -6,8 +6,8 @@ import type { IssuerPolicy } from '../../../core/features/ca/policy.ts';
 import { activeIssuer, canIssue, withSuccessors } from '../../../core/features/ca/rollover.ts';
 import type { Fingerprints } from '../../../core/gossip/contract.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
-import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
-import { isSameIssuer } from './authority/chain/chain.ts';
+import type { CertificateAuthority, OpenedCa } from '../../ca/ca.ts';
+import { isSameIssuer } from '../../ca/chain/chain.ts';
 
 declare module '../../api/route.ts' {
   interface ServerSide {

@@ -19,6 +19,8 @@ import { parseDatabaseUrl } from '../../../io/address.ts';
 import { isolate } from '../../../io/files/volume.ts';
 import { OperatorError, unlessThrown } from '../../../io/operator-error.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
+import { keyIdsOf } from '../../ca/files/database-match.ts';
+import { readCertFile } from '../../ca/files/read.ts';
 import type { Config } from '../../config/config.ts';
 import { NO_LINEAGE } from '../../node/journal/lineage.ts';
 import {
@@ -28,8 +30,6 @@ import {
   scanJournals,
 } from '../../node/journal/sources.ts';
 import { databaseLocation } from '../../node/store.ts';
-import { keyIdsOf } from './authority/files/database-match.ts';
-import { readCertFile } from './authority/files/read.ts';
 import { caEntriesIn, isListed, readMarker } from './marker.ts';
 import { secretDirectory } from './settings/cas.ts';
 import type { CaDatabase } from './stored.ts';

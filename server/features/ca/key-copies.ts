@@ -1,4 +1,4 @@
-// Stores the copies that let a CA outlive the replacement of its files (authority/history/replaced-key.ts).
+// Stores the copies that let a CA outlive the replacement of its files (server/ca/history/replaced-key.ts).
 // Invariant: while a CA's files hold its first key, the copy of that key stays on this node.
 
 import type { CaFile } from '../../../core/features/ca/files.ts';
@@ -6,8 +6,8 @@ import type { Log } from '../../../io/log.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import type { Batch, Store } from '../../../io/store/store.ts';
-import { readableCertificates } from './authority/history/chain-record.ts';
-import { copyOf } from './authority/history/replaced-key.ts';
+import { readableCertificates } from '../../ca/history/chain-record.ts';
+import { copyOf } from '../../ca/history/replaced-key.ts';
 import type { ShareFile } from './file-sharer.ts';
 import type { Authorities } from './issuers.ts';
 import { weakerProtection } from './key-protection.ts';

@@ -7,9 +7,9 @@ import { readAnyPrivateKey } from '../../../io/pki/credentials.ts';
 import { passwordFileOf, readPassword } from '../../../io/pki/signer/password.ts';
 import { protectionOf } from '../../../io/pki/signer/sealed-secret.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
-import type { AuthorityConfig } from './authority/config.ts';
-import { firstSecret } from './authority/files/cluster-secret-file.ts';
-import { openKey } from './authority/files/read.ts';
+import type { AuthorityConfig } from '../../ca/config.ts';
+import { firstSecret } from '../../ca/files/cluster-secret-file.ts';
+import { openKey } from '../../ca/files/read.ts';
 
 type Ca = Pick<AuthorityConfig, 'id' | 'keyFile' | 'keyPasswordFile'>;
 

@@ -6,11 +6,11 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
+import { fileId } from '../../ca/history/derive.ts';
+import { openCa } from '../../ca/testing/open-ca.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { codesOf, runChecks } from '../../testing/checks.ts';
 import { configOf, type Member } from '../../testing/member.ts';
-import { fileId } from './authority/history/derive.ts';
-import { openCa } from './authority/testing/open-ca.ts';
 import { caLoadChecks } from './load-checks.ts';
 import { withHost } from './testing/host.ts';
 

@@ -3,8 +3,8 @@
 import { appendFileSync, copyFileSync, mkdirSync, rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { OpenedCa } from './authority/ca.ts';
-import { rootListFile } from './authority/testing/ceremony.ts';
+import type { OpenedCa } from '../../ca/ca.ts';
+import { rootListFile } from '../../ca/testing/ceremony.ts';
 import { loadForStart } from './loader.ts';
 import { type Host, withHost } from './testing/host.ts';
 

@@ -2,7 +2,7 @@
 
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
 import type { Metrics } from '../../../io/metrics.ts';
-import { MAX_PARENT_CRL_BYTES } from './authority/history/crl-files.ts';
+import { MAX_PARENT_CRL_BYTES } from '../../ca/history/crl-files.ts';
 import type { Authorities } from './issuers.ts';
 
 export function measureCas({

@@ -9,7 +9,7 @@ import { keyName } from '../../../io/pki/signer/key-name.ts';
 import type { KeyAccess } from '../../../io/pki/signer/password.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Signer } from '../../../io/pki/x509/signer.ts';
-import { openKey } from './authority/files/read.ts';
+import { openKey } from '../../ca/files/read.ts';
 import type { CaConfig } from './settings/cas.ts';
 
 /** The latest attempt to open one entry of `next_key_files`. */

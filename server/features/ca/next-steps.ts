@@ -6,10 +6,10 @@ import { equalBytes } from '../../../core/lib/bytes.ts';
 import type { NextStep } from '../../../core/lib/explanation.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { isSelfIssued } from '../../../io/pki/x509/certificate.ts';
-import type { OpenedCa } from './authority/ca.ts';
-import { parentsOf } from './authority/chain/chain.ts';
-import { latestGeneration } from './authority/history/key-history.ts';
-import { hasRetiredRoot, mustSwitchRoot } from './authority/history/revoked-key.ts';
+import type { OpenedCa } from '../../ca/ca.ts';
+import { parentsOf } from '../../ca/chain/chain.ts';
+import { latestGeneration } from '../../ca/history/key-history.ts';
+import { hasRetiredRoot, mustSwitchRoot } from '../../ca/history/revoked-key.ts';
 import type { CaConfig } from './settings/cas.ts';
 
 /** How a CA whose intermediate was revoked gets to issue again. */

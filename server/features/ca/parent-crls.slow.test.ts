@@ -7,8 +7,8 @@ import { MAX_CA_FILE_LENGTH } from '../../../core/features/ca/files.ts';
 import { skipIf } from '../../../core/testing/skip.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { until } from '../../../tools/rig/until.ts';
+import { crlsInPem } from '../../ca/history/crl-files.ts';
 import type { Member } from '../../testing/member.ts';
-import { crlsInPem } from './authority/history/crl-files.ts';
 import { EXPIRED, manyEntries, OWN_SERIAL, REVOKED_MS, withOldRoot } from './testing/old-root.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);

@@ -12,22 +12,22 @@ import { toPem } from '../../../io/pki/pem.ts';
 import { formatSubject } from '../../../io/pki/x509/certificate.ts';
 import { attempt } from '../../../io/pki/x509/refusal.ts';
 import type { ServerSide } from '../../api/route.ts';
-import type { OperatorSide } from '../../node/engine.ts';
 import {
   importWarnings,
   type ParentCrl,
   readParentCrl,
   withoutReleasedHolds,
-} from './authority/chain/parent-crl.ts';
-import { newestFirst } from './authority/chain/root-crl.ts';
+} from '../../ca/chain/parent-crl.ts';
+import { newestFirst } from '../../ca/chain/root-crl.ts';
 import {
   crlFiles,
   crlsInFiles,
   MAX_PARENT_CRL_BYTES,
   sizeError,
-} from './authority/history/crl-files.ts';
-import { keyHash, revocationsOf } from './authority/history/derive.ts';
-import { type KeyHistory, newRevocations } from './authority/history/key-history.ts';
+} from '../../ca/history/crl-files.ts';
+import { keyHash, revocationsOf } from '../../ca/history/derive.ts';
+import { type KeyHistory, newRevocations } from '../../ca/history/key-history.ts';
+import type { OperatorSide } from '../../node/engine.ts';
 import type { ShareFile } from './file-sharer.ts';
 import type { Authorities } from './issuers.ts';
 import { pseudoId } from './stored-format.ts';

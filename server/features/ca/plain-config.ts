@@ -2,10 +2,10 @@
 
 import { passwordFileOf } from '../../../io/pki/signer/password.ts';
 import { fitName } from '../../../io/pki/x509/name.ts';
+import type { AuthorityConfig } from '../../ca/config.ts';
+import { secretFileProtection } from '../../ca/files/cluster-secret-file.ts';
 import type { Config } from '../../config/config.ts';
 import { caAddresses, successorAddresses } from './addresses.ts';
-import type { AuthorityConfig } from './authority/config.ts';
-import { secretFileProtection } from './authority/files/cluster-secret-file.ts';
 import { type CaConfig, clusterSecretFile, DEFAULT_SUBJECT, defaultFirst } from './settings/cas.ts';
 import { readSubject } from './settings/checks.ts';
 

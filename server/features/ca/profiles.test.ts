@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { textLog } from '../../../io/testing/logs.ts';
+import type { CertificateAuthority } from '../../ca/ca.ts';
 import { parseConfig } from '../../config/testing/settings.ts';
 import { readConfig } from '../../testing/config.ts';
-import type { CertificateAuthority } from './authority/ca.ts';
 import { buildProfiles, warnOfProfiles } from './profiles.ts';
 import { lifetimeWarnings } from './settings/profiles.ts';
 

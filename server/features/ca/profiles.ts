@@ -5,8 +5,8 @@
 import type { CertificateTerms } from '../../../core/features/ca/issuance.ts';
 import type { Profile } from '../../../core/features/ca/profile.ts';
 import type { Log } from '../../../io/log.ts';
+import type { CertificateAuthority } from '../../ca/ca.ts';
 import type { Config } from '../../config/config.ts';
-import type { CertificateAuthority } from './authority/ca.ts';
 import {
   type ProfileConfig,
   profilesIn,

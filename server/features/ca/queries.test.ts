@@ -6,8 +6,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { openCa } from '../../ca/testing/open-ca.ts';
 import { readConfig } from '../../testing/config.ts';
-import { openCa } from './authority/testing/open-ca.ts';
 import { plainConfig } from './plain-config.ts';
 import { type CaView, describeCas } from './queries.ts';
 

@@ -5,10 +5,10 @@ import { equalBytes } from '../../../core/lib/bytes.ts';
 import { readIfPresent } from '../../../io/files/durable-files.ts';
 import { isSelfIssued } from '../../../io/pki/x509/certificate.ts';
 import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
+import type { CertificateAuthority } from '../../ca/ca.ts';
+import { readableCertificates } from '../../ca/history/chain-record.ts';
 import type { Config } from '../../config/config.ts';
 import type { FileWarning } from '../../config/file-settings.ts';
-import type { CertificateAuthority } from './authority/ca.ts';
-import { readableCertificates } from './authority/history/chain-record.ts';
 import { type Authorities, everyKey } from './issuers.ts';
 
 /** Clients trust the root, so a certificate from one of our intermediates must come with it. */

@@ -5,7 +5,7 @@
 // Never here: database access (stored.ts), or the kinds of record (core/features/ca).
 
 import { hash } from 'node:crypto';
-import type { KeyCopy } from './authority/files/ca-files.ts';
+import type { KeyCopy } from '../../ca/files/ca-files.ts';
 
 /**
  * A file with one of these roles is stored under the pseudo-ID `ID/ROLE`. No CA's ID has a slash, so

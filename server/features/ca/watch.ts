@@ -10,10 +10,10 @@ import type { Failure, Fallible } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import type { OpenedCa } from '../../ca/ca.ts';
 import type { Config } from '../../config/config.ts';
 import type { OperatorSide, OperatorView } from '../../node/engine.ts';
 import { type CaSource, rebuildAuthorities, rebuildAuthority } from './authorities.ts';
-import type { OpenedCa } from './authority/ca.ts';
 import { measureCas } from './metrics.ts';
 import { type StoredCas, StoredCasCache } from './stored.ts';
 

@@ -1,10 +1,10 @@
 // The commands for certificates, accounts, orders and EAB keys.
 
 import { KEY_TYPES } from '../../../io/pki/x509/key-type.ts';
+import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../../ca/leaves/key-formats.ts';
 import { type Command, lazy, type Option } from '../../cli/command.ts';
 import { JSON_OPTION, LIMIT, SERVER_OPTIONS, YES } from '../../cli/options.ts';
 import { routeOptions } from '../../cli/route-options.ts';
-import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../ca/authority/leaves/key-formats.ts';
 import { ACCOUNT_QUERY, CERTIFICATE_QUERY, EAB_KEY_BODY, ORDER_QUERY } from './api/parameters.ts';
 
 export const CERTIFICATE_FILTERS: readonly Option[] = [

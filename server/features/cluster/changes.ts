@@ -25,8 +25,8 @@ import { formatSubject, isSelfIssued } from '../../../io/pki/x509/certificate.ts
 import type { Reader } from '../../../io/store/reader.ts';
 import type { Page } from '../../api/find.ts';
 import { BadRequest } from '../../api/shape.ts';
+import { readChainRecords } from '../../ca/history/chain-record.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import { readChainRecords } from '../ca/authority/history/chain-record.ts';
 import { readStoredCas } from '../ca/stored.ts';
 import { type Cursor, recalledAfter } from '../revocation/queries.ts';
 import type { Change } from './schemas.ts';

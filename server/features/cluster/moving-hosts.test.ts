@@ -13,6 +13,7 @@ import { openSigner } from '../../../io/pki/signer/open.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { NO_LOOPBACK_RANGE } from '../../../tools/rig/requirements.ts';
+import { firstSecret } from '../../ca/files/cluster-secret-file.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { enter, filesIn } from '../../cli/testing/node-directory.ts';
 import type { Config } from '../../config/config.ts';
@@ -27,7 +28,6 @@ import {
   pathsOn,
   without,
 } from '../../testing/distinct-host.ts';
-import { firstSecret } from '../ca/authority/files/cluster-secret-file.ts';
 import { logKeyFile } from '../issuance-log/settings.ts';
 import { LOCAL_LOG_KEY, LOCAL_SECRET } from './joined-config.ts';
 import { invitationContent } from './setup/invitation.ts';

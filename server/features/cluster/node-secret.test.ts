@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openCa } from '../ca/authority/testing/open-ca.ts';
+import { openCa } from '../../ca/testing/open-ca.ts';
 import { plainConfig } from '../ca/plain-config.ts';
 import { caContext, replaceFiles, SecretHost } from './testing/secret-host.ts';
 

@@ -13,15 +13,15 @@ import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts'
 import { type KeySettings, protectionOf } from '../../../io/pki/signer/sealed-secret.ts';
 import { hasStableSeed } from '../../../io/pki/signer/token-key.ts';
 import type { Store } from '../../../io/store/store.ts';
-import type { Config } from '../../config/config.ts';
-import type { NodeTask } from '../../node/jobs.ts';
-import { databaseName } from '../../node/store.ts';
 import {
   firstSecret,
   readSecretFile,
   type SavedSecret,
   writeSecretFile,
-} from '../ca/authority/files/cluster-secret-file.ts';
+} from '../../ca/files/cluster-secret-file.ts';
+import type { Config } from '../../config/config.ts';
+import type { NodeTask } from '../../node/jobs.ts';
+import { databaseName } from '../../node/store.ts';
 import { awaitsClusterData } from '../ca/existing.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';

@@ -14,8 +14,8 @@ import { PeerClient } from '../../../io/peer/https-client.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
 import { trustingContext } from '../../../io/pki/client-tls.ts';
 import { readTlsTrust } from '../../../io/pki/trust-anchors.ts';
+import { caPaths } from '../../ca/config.ts';
 import type { Config } from '../../config/config.ts';
-import { caPaths } from '../ca/authority/config.ts';
 
 /** The errors of a connection that never reached the host. */
 const UNREACHABLE: readonly (string | undefined)[] = [

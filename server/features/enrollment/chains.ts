@@ -8,7 +8,7 @@ import type { Scope } from '../../../core/features/ca/profile.ts';
 import { toBase64 } from '../../../core/lib/bytes.ts';
 import { fromPem } from '../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../io/pki/x509/certificate.ts';
-import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import type { CertificateAuthority } from '../../ca/ca.ts';
 
 /**
  * The issuing certificate, the chains of all the CA's keys that still verify, and their roots

@@ -15,7 +15,7 @@ import type { Identifier } from '../../../core/lib/names/identifier.ts';
 import { NAME_TYPES } from '../../../core/lib/names/name-types.ts';
 import { hmac } from '../../../io/pki/crypto/primitives.ts';
 import { findCsr, type ManualCsr, readManualCsr } from '../../../io/pki/x509/manual-csr.ts';
-import { chooseNames } from '../ca/authority/leaves/manual-names.ts';
+import { chooseNames } from '../../ca/leaves/manual-names.ts';
 import { CHALLENGE, type EstResponse, errorResponse } from './response.ts';
 
 /** A request in progress. */

@@ -14,6 +14,7 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import { isConfidential } from '../../../io/http/secure-fetch.ts';
 import { OID } from '../../../io/pki/x509/oids.ts';
 import { quote } from '../../../io/printable.ts';
+import { isUsable } from '../../ca/leaves/purposes.ts';
 import type { Config, Settings } from '../../config/config.ts';
 import type { Diagnostic } from '../../config/error.ts';
 import type { Path } from '../../config/locate.ts';
@@ -21,7 +22,6 @@ import { UNLESS_DEFAULT } from '../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
 import { type Violation, violation } from '../../config/violation.ts';
 import { CLIENT_SETTINGS } from '../../openid/settings.ts';
-import { isUsable } from '../ca/authority/leaves/purposes.ts';
 import { lifetimeSecs, type NamedProfile, profilesIn, usagesOf } from '../ca/settings/profiles.ts';
 import {
   hostOf,

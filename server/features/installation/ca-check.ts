@@ -13,16 +13,16 @@ import { isInMemory } from '../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../io/pki/x509/signer.ts';
 import { ServerUnavailable } from '../../../io/store/sql/session.ts';
 import { StoreError } from '../../../io/store/store.ts';
-import type { Config } from '../../config/config.ts';
-import type { FileCheck, FileWarning } from '../../config/file-settings.ts';
-import type { OpenedCa } from '../ca/authority/ca.ts';
-import type { CaFiles } from '../ca/authority/files/ca-files.ts';
+import type { OpenedCa } from '../../ca/ca.ts';
+import type { CaFiles } from '../../ca/files/ca-files.ts';
 import {
   firstSecret,
   readSecretFile,
   secretFileProtection,
-} from '../ca/authority/files/cluster-secret-file.ts';
-import { openKey } from '../ca/authority/files/read.ts';
+} from '../../ca/files/cluster-secret-file.ts';
+import { openKey } from '../../ca/files/read.ts';
+import type { Config } from '../../config/config.ts';
+import type { FileCheck, FileWarning } from '../../config/file-settings.ts';
 import { awaitsClusterData, missingCa } from '../ca/existing.ts';
 import { type Authorities, missingKeyError } from '../ca/issuers.ts';
 import { withJournal } from '../ca/journal.ts';

@@ -10,16 +10,16 @@ import { fromPem } from '../../../io/pki/pem.ts';
 import { keyFileText, loadKeyFile } from '../../../io/pki/signer/key-file.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import { runCommand } from '../../cli/testing/command.ts';
-import { configAt, createCas, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
-import { openStore } from '../../node/store.ts';
-import { caPaths } from '../ca/authority/config.ts';
+import { caPaths } from '../../ca/config.ts';
 import {
   firstSecret,
   readSecretFile,
   writeSecretFile,
-} from '../ca/authority/files/cluster-secret-file.ts';
-import { loadIfPresent } from '../ca/authority/files/open.ts';
+} from '../../ca/files/cluster-secret-file.ts';
+import { loadIfPresent } from '../../ca/files/open.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import { configAt, createCas, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
+import { openStore } from '../../node/store.ts';
 
 const home = process.cwd();
 const directory = tempDir();

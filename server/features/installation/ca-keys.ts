@@ -21,21 +21,21 @@ import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { CaKey } from '../../../io/pki/x509/keys.ts';
 import { shellWord } from '../../../io/printable.ts';
-import { type Context, type OptionValues, textOption, UsageError } from '../../cli/command.ts';
-import { requireConfig, show } from '../../cli/server-command.ts';
-import { caPaths } from '../ca/authority/config.ts';
+import { caPaths } from '../../ca/config.ts';
 import {
   firstSecret,
   readSecretFile,
   writeSecretFile,
-} from '../ca/authority/files/cluster-secret-file.ts';
-import { createCa } from '../ca/authority/files/create.ts';
+} from '../../ca/files/cluster-secret-file.ts';
+import { createCa } from '../../ca/files/create.ts';
 import {
   parseCertificates as certificatesInPem,
   matchIssuer,
   readCertFile,
-} from '../ca/authority/files/read.ts';
-import { readChainRecords } from '../ca/authority/history/chain-record.ts';
+} from '../../ca/files/read.ts';
+import { readChainRecords } from '../../ca/history/chain-record.ts';
+import { type Context, type OptionValues, textOption, UsageError } from '../../cli/command.ts';
+import { requireConfig, show } from '../../cli/server-command.ts';
 import { fetchDatabase } from '../ca/cli/inputs.ts';
 import { withKeyPassword } from '../ca/cli/key-password.ts';
 import { type CaCommand, selectCa } from '../ca/cli/session.ts';

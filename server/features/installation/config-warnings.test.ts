@@ -8,9 +8,9 @@ import type { Selection } from '../../../core/crdt/columns.ts';
 import { NO_EVENT } from '../../../core/crdt/record.ts';
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { writeSecretFile } from '../../ca/files/cluster-secret-file.ts';
 import { runChecks } from '../../testing/checks.ts';
 import { liveConfigOf } from '../../testing/live-config.ts';
-import { writeSecretFile } from '../ca/authority/files/cluster-secret-file.ts';
 import { CONFIG_WARNINGS_CHECK } from './config-warnings.ts';
 
 const WARNING = 'config-blocks-clients';

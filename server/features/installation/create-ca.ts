@@ -8,6 +8,10 @@ import { isEstablishedIn } from '../../../core/crdt/metadata.ts';
 import type { Log } from '../../../io/log.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import { type AuthorityConfig, CaError, caPaths } from '../../ca/config.ts';
+import { createCa } from '../../ca/files/create.ts';
+import { requireUnused } from '../../ca/files/database-match.ts';
+import { loadIfPresent } from '../../ca/files/open.ts';
 import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
 import { requireThisHost } from '../../cli/remote.ts';
 import { note, requireConfig, warn } from '../../cli/server-command.ts';
@@ -15,10 +19,6 @@ import type { Config } from '../../config/config.ts';
 import { implausibleClockError } from '../../host/build-date.ts';
 import { databaseName } from '../../node/store.ts';
 import { fingerprint } from '../ca/authorities.ts';
-import { type AuthorityConfig, CaError, caPaths } from '../ca/authority/config.ts';
-import { createCa } from '../ca/authority/files/create.ts';
-import { requireUnused } from '../ca/authority/files/database-match.ts';
-import { loadIfPresent } from '../ca/authority/files/open.ts';
 import { selectCa } from '../ca/cli/session.ts';
 import {
   existsElsewhere,

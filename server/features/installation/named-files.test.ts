@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { openCa } from '../../ca/testing/open-ca.ts';
 import { DiagnosticLocator } from '../../config/diagnostic-locator.ts';
 import { readConfig } from '../../testing/config.ts';
-import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { CheckReport } from './check-report.ts';
 import { checkNamedFiles } from './named-files.ts';
 

@@ -8,11 +8,11 @@ import { createNodeDirectory } from '../../../io/files/ownership.ts';
 import { readPassphrase } from '../../../io/files/passphrase.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { unsyncedAfter, withDisk } from '../../../io/testing/unsynced.ts';
+import { caPaths } from '../../ca/config.ts';
+import { loadIfPresent } from '../../ca/files/open.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, createCas, enter, put } from '../../cli/testing/node-directory.ts';
 import { openStore } from '../../node/store.ts';
-import { caPaths } from '../ca/authority/config.ts';
-import { loadIfPresent } from '../ca/authority/files/open.ts';
 import { PENDING_EXPORTS_NAME } from '../ca/key-export.ts';
 
 const before = process.cwd();

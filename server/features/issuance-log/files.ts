@@ -3,11 +3,11 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { OperatorError } from '../../../io/operator-error.ts';
+import type { ChainWarning } from '../../ca/chain/warnings.ts';
 import type { Config } from '../../config/config.ts';
 import type { FileCheck, FileSetting } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { isAlone } from '../../config/node/gossip.ts';
-import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
 import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { loadCosigner } from './cosigners.ts';
 import { readLogKey } from './key-file.ts';

@@ -13,7 +13,7 @@ import {
 } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { type CaKey, generateCaKey, type RandomBytes } from '../../../io/pki/x509/keys.ts';
-import { readKeyFile } from '../ca/authority/files/read.ts';
+import { readKeyFile } from '../../ca/files/read.ts';
 import { votesFile } from './vote-file.ts';
 
 export interface LogKey {

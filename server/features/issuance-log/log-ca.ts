@@ -16,14 +16,9 @@ import { parseCertificate } from '../../../io/pki/x509/certificate.ts';
 import { type Issuer, makeIssuer } from '../../../io/pki/x509/issuer.ts';
 import type { CaKey } from '../../../io/pki/x509/keys.ts';
 import { unwrapOrRefuse } from '../../../io/pki/x509/refusal.ts';
-import { buildAuthority, leafPolicy, type OpenedCa } from '../ca/authority/ca.ts';
-import type { AuthorityConfig } from '../ca/authority/config.ts';
-import {
-  checked,
-  type LeafAuthority,
-  orRefused,
-  planCertificate,
-} from '../ca/authority/leaves/issue.ts';
+import { buildAuthority, leafPolicy, type OpenedCa } from '../../ca/ca.ts';
+import type { AuthorityConfig } from '../../ca/config.ts';
+import { checked, type LeafAuthority, orRefused, planCertificate } from '../../ca/leaves/issue.ts';
 import { FIRST_SERIAL, type LogAuthority, readLogAuthority } from './authority-certificate.ts';
 import { encodeProof, proofError } from './certificate-proof.ts';
 import { certificateOfEntry, PROOF_ALGORITHM, planLogEntry } from './entry.ts';

@@ -11,7 +11,7 @@ import {
 import { fromBase64, toBase64 } from '../../../core/lib/bytes.ts';
 import { readPublicKey } from '../../../io/pki/x509/public-key.ts';
 import { attempt, refuse, unwrapOrRefuse } from '../../../io/pki/x509/refusal.ts';
-import { parseCertificates } from '../ca/authority/files/read.ts';
+import { parseCertificates } from '../../ca/files/read.ts';
 import type { Checkpoint } from './checkpoint.ts';
 import { type Cosigner, keyIdOf, namesCosigner, signedAt } from './cosignature.ts';
 import type { LogReader } from './log-reader.ts';

@@ -10,12 +10,12 @@ import { type Callback, test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../io/pki/x509/crl-reader.ts';
 import { copySqlite } from '../../../io/store/sql/sqlite-backup.ts';
+import { rootListFile } from '../../ca/testing/ceremony.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { BASE_URL, configOf, configText, type Member } from '../../testing/member.ts';
 import { type Start, withMembers } from '../../testing/members.ts';
-import { rootListFile } from '../ca/authority/testing/ceremony.ts';
 import { plainConfig } from '../ca/plain-config.ts';
 import { hadOperator } from './testing/host.ts';
 

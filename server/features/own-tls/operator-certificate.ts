@@ -16,11 +16,11 @@ import {
 import { keyIdOf } from '../../../io/pki/x509/issuer.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { encodeName, fitName } from '../../../io/pki/x509/name.ts';
+import type { CertificateAuthority } from '../../ca/ca.ts';
+import { serialText } from '../../ca/leaves/issue.ts';
+import { policyClaims } from '../../ca/leaves/leaf-policy.ts';
+import { floorToSecond, positiveSerial } from '../../ca/profile.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
-import type { CertificateAuthority } from '../ca/authority/ca.ts';
-import { serialText } from '../ca/authority/leaves/issue.ts';
-import { policyClaims } from '../ca/authority/leaves/leaf-policy.ts';
-import { floorToSecond, positiveSerial } from '../ca/authority/profile.ts';
 import type { FirstOperatorOptions } from '../operators/first-operator.ts';
 import { latestExpiry, type OwnCertificate, requireApproval } from './own-certificate.ts';
 

@@ -17,14 +17,14 @@ import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { ServerProcess } from '../../../tools/rig/server-process.ts';
 import { until } from '../../../tools/rig/until.ts';
+import type { OpenedCa } from '../../ca/ca.ts';
+import { openCa } from '../../ca/testing/open-ca.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { Config } from '../../config/config.ts';
 import { parseConfig } from '../../config/testing/settings.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
 import { MailServer } from '../acme/validate/testing/mail-server.ts';
 import { verifyCopy } from '../audit/testing/copy.ts';
-import type { OpenedCa } from '../ca/authority/ca.ts';
-import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { type OutboundOptions, OutboundTls, type Revocations } from './outbound-tls.ts';
 import { issueToServer } from './own-certificate.ts';
 

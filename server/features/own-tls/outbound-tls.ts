@@ -17,6 +17,7 @@ import type { Log } from '../../../io/log.ts';
 import { describeError } from '../../../io/operator-error.ts';
 import { type ClientTls, trustingContext } from '../../../io/pki/client-tls.ts';
 import { tlsDistrust, tlsTrust } from '../../../io/pki/trust-anchors.ts';
+import type { CertificateAuthority, OpenedCa } from '../../ca/ca.ts';
 import type { Config } from '../../config/config.ts';
 import {
   fromFiles,
@@ -25,7 +26,6 @@ import {
   type TlsIdentity,
   type Withdrawn,
 } from '../../http/tls.ts';
-import type { CertificateAuthority, OpenedCa } from '../ca/authority/ca.ts';
 import { isOwnLeaf, isRevokedBy, revokedChainError, revokedIssuers } from '../ca/distrust.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';

@@ -15,11 +15,11 @@ import { basicConstraintsLeaf } from '../../../io/pki/x509/extensions.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../io/pki/x509/name.ts';
+import type { CertificateAuthority } from '../../ca/ca.ts';
+import { floorToSecond, positiveSerial } from '../../ca/profile.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { hostOf } from '../ca/addresses.ts';
-import type { CertificateAuthority } from '../ca/authority/ca.ts';
-import { floorToSecond, positiveSerial } from '../ca/authority/profile.ts';
 
 const LIFETIME_MS = 30 * DAY_MS;
 

@@ -2,9 +2,9 @@
 // issues to itself.
 
 import { X509Certificate } from 'node:crypto';
+import type { CertificateAuthority } from '../../ca/ca.ts';
 import type { Config } from '../../config/config.ts';
 import { fromFiles, type IdentitySource, requireUsable } from '../../http/tls.ts';
-import type { CertificateAuthority } from '../ca/authority/ca.ts';
 import { issueToServer, type OwnCertificate, placeholderIdentity } from './own-certificate.ts';
 
 /**

@@ -6,7 +6,7 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { type CrlContent, encodeEntries, type RevokedEntry } from '../../../io/pki/x509/crl.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
-import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import type { CertificateAuthority } from '../../ca/ca.ts';
 import { buildRevocationList } from './crl-source.ts';
 
 const NOW_MS = 1_800_000_000_000;

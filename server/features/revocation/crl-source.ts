@@ -5,7 +5,7 @@ import type { BuiltCrl, CrlOrder } from '../../../core/features/acme/effects.ts'
 import { CrlScan } from '../../../core/features/revocation/crl-entries.ts';
 import { encodeEntries } from '../../../io/pki/x509/crl.ts';
 import type { Store } from '../../../io/store/store.ts';
-import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import type { CertificateAuthority } from '../../ca/ca.ts';
 
 export async function buildRevocationList(
   store: Store,

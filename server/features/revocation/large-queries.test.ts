@@ -7,7 +7,7 @@ import { encodeEntries } from '../../../io/pki/x509/crl.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { assertSameList, failEachStep, type Step, withSteps } from '../../../io/testing/parts.ts';
 import { LONG_LIST, loadRecords, MAX_ITEMS } from '../../api/find.ts';
-import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import type { CertificateAuthority } from '../../ca/ca.ts';
 import { exportCertificates } from '../certificates/queries/certificate-export.ts';
 import {
   certificateOf,

@@ -11,7 +11,7 @@ import { encodedOid } from '../../../io/pki/x509/oids.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
 import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
 import { withStub } from '../../../io/testing/builtin-stub.ts';
-import type { OpenedCa } from '../ca/authority/ca.ts';
+import type { OpenedCa } from '../../ca/ca.ts';
 import { type OcspOptions, OcspResponses } from './ocsp.ts';
 import { newCa } from './testing/leaves.ts';
 

@@ -17,8 +17,8 @@ import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
-import type { OpenedCa } from '../ca/authority/ca.ts';
-import { openCa } from '../ca/authority/testing/open-ca.ts';
+import type { OpenedCa } from '../../ca/ca.ts';
+import { openCa } from '../../ca/testing/open-ca.ts';
 import { type OcspAnswer, type OcspOptions, OcspResponses } from './ocsp.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);

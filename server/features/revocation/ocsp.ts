@@ -25,10 +25,10 @@ import {
 } from '../../../io/pki/x509/ocsp-response.ts';
 import type { PublicKey } from '../../../io/pki/x509/public-key.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
+import type { CertificateAuthority, OpenedCa } from '../../ca/ca.ts';
+import { MAX_ANSWER_MS, type Responder, responderAt } from '../../ca/ocsp/responder.ts';
+import { openRootAuthority, type RootAuthority } from '../../ca/ocsp/root-responder.ts';
 import type { RequestHandler } from '../../node/engine.ts';
-import type { CertificateAuthority, OpenedCa } from '../ca/authority/ca.ts';
-import { MAX_ANSWER_MS, type Responder, responderAt } from '../ca/authority/ocsp/responder.ts';
-import { openRootAuthority, type RootAuthority } from '../ca/authority/ocsp/root-responder.ts';
 import type { Authorities } from '../ca/issuers.ts';
 
 export interface OcspAnswer {

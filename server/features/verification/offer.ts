@@ -18,13 +18,13 @@ import { type Certificate, parseCertificate } from '../../../io/pki/x509/certifi
 import { isCrlSignedBy, listsSerial, parseAnyCrl } from '../../../io/pki/x509/crl-reader.ts';
 import { isSameName } from '../../../io/pki/x509/name.ts';
 import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
+import { caPaths } from '../../ca/config.ts';
+import { parseCertificates } from '../../ca/files/read.ts';
+import { keyHash } from '../../ca/history/derive.ts';
+import { uniqueCertificates } from '../../ca/history/key-history.ts';
+import { onlineRootKey } from '../../ca/ocsp/root-responder.ts';
 import type { Config } from '../../config/config.ts';
 import type { RequestHandler } from '../../node/engine.ts';
-import { caPaths } from '../ca/authority/config.ts';
-import { parseCertificates } from '../ca/authority/files/read.ts';
-import { keyHash } from '../ca/authority/history/derive.ts';
-import { uniqueCertificates } from '../ca/authority/history/key-history.ts';
-import { onlineRootKey } from '../ca/authority/ocsp/root-responder.ts';
 import { isOcspPath } from '../revocation/ocsp-http.ts';
 import type { Sample } from './groups.ts';
 import { destinationOf } from './own-urls.ts';

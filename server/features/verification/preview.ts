@@ -5,11 +5,11 @@
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { Explanation } from '../../../core/lib/explanation.ts';
 import type { Reader } from '../../../io/store/reader.ts';
+import type { OpenedCa } from '../../ca/ca.ts';
 import type { Config } from '../../config/config.ts';
 import type { FileWarning } from '../../config/file-settings.ts';
 import type { Path } from '../../config/locate.ts';
 import { caPolicies } from '../acme/policy.ts';
-import type { OpenedCa } from '../ca/authority/ca.ts';
 import { type Authorities, issuerStandings } from '../ca/issuers.ts';
 import { peek } from '../ca/stored.ts';
 import { findSamples, type Sample } from './groups.ts';

@@ -7,7 +7,7 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import { fromPem } from '../../../io/pki/pem.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { OpensslPki } from '../../../tools/rig/openssl-pki.ts';
-import { parseCertificates } from '../ca/authority/files/read.ts';
+import { parseCertificates } from '../../ca/files/read.ts';
 import { crlFrom } from './offer.ts';
 import { type Offer, verify } from './verify.ts';
 

@@ -10,7 +10,7 @@ import { accessUrlsOf } from '../../../io/pki/x509/extension-reader.ts';
 import { attempt, unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
 import { formatDate } from '../../../io/printable.ts';
-import { chainErrors, matchesAuthorityKeyId } from '../ca/authority/chain/warnings.ts';
+import { chainErrors, matchesAuthorityKeyId } from '../../ca/chain/warnings.ts';
 
 /** What clients can get from a node. */
 export interface Offer {

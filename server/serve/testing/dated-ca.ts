@@ -16,8 +16,8 @@ import { basicConstraintsCa, basicConstraintsLeaf } from '../../../io/pki/x509/e
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../io/pki/x509/name.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
+import { positiveSerial } from '../../ca/profile.ts';
 import { configAt } from '../../cli/testing/node-directory.ts';
-import { positiveSerial } from '../../features/ca/authority/profile.ts';
 import type { FileNode } from '../../features/cluster/testing/file-node.ts';
 import { withEst } from '../../features/enrollment/testing/device.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';

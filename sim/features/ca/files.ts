@@ -1,5 +1,5 @@
 // The CA files of a simulated cluster. They are JSON instead of X.509, and a signature is only the
-// name of the parent's key. `deriveRecords` stands in for server/features/ca/authority/history/derive.ts.
+// name of the parent's key. `deriveRecords` stands in for server/ca/history/derive.ts.
 
 import type { Draft } from '../../../core/crdt/record.ts';
 import { readCaFile } from '../../../core/features/ca/files.ts';

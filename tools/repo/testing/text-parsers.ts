@@ -49,6 +49,7 @@ import { parseCursor } from '../../../server/api/find.ts';
 import { createRouter } from '../../../server/api/router.ts';
 import { parseTimeParameter } from '../../../server/api/search.ts';
 import { readQuery } from '../../../server/api/shape.ts';
+import { parseChainRecord } from '../../../server/ca/history/chain-record.ts';
 import { parseCommandLine } from '../../../server/cli/command-line.ts';
 import { COMMANDS } from '../../../server/commands.ts';
 import { parseTable } from '../../../server/config/edit.ts';
@@ -62,7 +63,6 @@ import { invisibleDifference } from '../../../server/features/acme/validate/invi
 import { parseIssueValue } from '../../../server/features/acme/validate/issue-value.ts';
 import { readAnswer } from '../../../server/features/acme/validate/mail-reply.ts';
 import { verifyCopy } from '../../../server/features/audit/testing/copy.ts';
-import { parseChainRecord } from '../../../server/features/ca/authority/history/chain-record.ts';
 import { parseReason } from '../../../server/features/ca/cli/reason.ts';
 import { decodeOwner } from '../../../server/features/ca/stored-format.ts';
 import { readRequest } from '../../../server/features/ca/subordinates/request.ts';

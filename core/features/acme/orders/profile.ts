@@ -1,5 +1,5 @@
 // Profiles (draft-ietf-acme-profiles): what the directory offers and how an order selects one.
-// Certificate contents are in server/features/ca/authority. Invariant: an order gets the profile that it requests or is
+// Certificate contents are in server/ca. Invariant: an order gets the profile that it requests or is
 // rejected, and a profile's restrictions apply in every directory.
 
 import { compareText } from '../../../crdt/canonical.ts';

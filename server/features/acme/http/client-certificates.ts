@@ -11,9 +11,9 @@ import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Log } from '../../../../io/log.ts';
 import { PeerLog } from '../../../../io/peer/peer-log.ts';
 import { readTrustAnchors, tlsTrust } from '../../../../io/pki/trust-anchors.ts';
+import type { OpenedCa } from '../../../ca/ca.ts';
 import type { Config } from '../../../config/config.ts';
 import { connectionAddress } from '../../../http/client-address.ts';
-import type { OpenedCa } from '../../ca/authority/ca.ts';
 import {
   isOwnLeaf,
   isRevokedBy,

@@ -10,10 +10,10 @@ import { parseListenAddress } from '../../../../io/address.ts';
 import { allowedBy, checkAddress } from '../../../../io/http/address-policy.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
+import { readCertFile } from '../../../ca/files/read.ts';
 import type { Config } from '../../../config/config.ts';
 import { DEFAULT_CONFIG_FILE } from '../../../config/load.ts';
 import type { Machine } from '../../../host/machine.ts';
-import { readCertFile } from '../../ca/authority/files/read.ts';
 import { BLANKS, certbotLines, directoryUrl, estUrl } from './client-commands.ts';
 
 /** The text to print; empty if no person would read it. `rootPem` is the current root, if known. */

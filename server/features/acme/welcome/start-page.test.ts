@@ -10,10 +10,10 @@ import { toPem } from '../../../../io/pki/pem.ts';
 import { signCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../io/pki/x509/name.ts';
+import { planRoot } from '../../../ca/profile.ts';
 import type { Config } from '../../../config/config.ts';
 import { createServer } from '../../../http/server.ts';
 import { readConfig } from '../../../testing/config.ts';
-import { planRoot } from '../../ca/authority/profile.ts';
 import { htmlStartPage, type Subject, textStartPage, withStartPage } from './start-page.ts';
 
 const NAME = `証明書 <script>alert("هيئة")</script> & 'Söhne'`;

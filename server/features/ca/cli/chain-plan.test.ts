@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { contextTag, encode, sequence } from '../../../../io/pki/der.ts';
 import { extension } from '../../../../io/pki/x509/extensions.ts';
 import type { Issuer } from '../../../../io/pki/x509/issuer.ts';
-import { certify, crlFile, day, pemOf, type TestCa } from '../authority/testing/pki.ts';
+import { certify, crlFile, day, pemOf, type TestCa } from '../../../ca/testing/pki.ts';
 import { type Host, withHost } from '../testing/host.ts';
 
 const REFUSED = /^1 .*no terminal to confirm on.*pass --yes.*the CA was not changed/;

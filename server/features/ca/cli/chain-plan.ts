@@ -10,12 +10,9 @@ import {
   isSelfIssued,
 } from '../../../../io/pki/x509/certificate.ts';
 import { formatDate } from '../../../../io/printable.ts';
-import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
-import type { Context } from '../../../cli/command.ts';
-import type { Config } from '../../../config/config.ts';
-import { buildCa, type OpenedCa } from '../authority/ca.ts';
-import { leadsToOldRoot, rootCrlSigner } from '../authority/chain/chain.ts';
-import { readParentCrls, receivedAt, servedCrl } from '../authority/chain/parent-crl.ts';
+import { buildCa, type OpenedCa } from '../../../ca/ca.ts';
+import { leadsToOldRoot, rootCrlSigner } from '../../../ca/chain/chain.ts';
+import { readParentCrls, receivedAt, servedCrl } from '../../../ca/chain/parent-crl.ts';
 import {
   type CaState,
   isKnown,
@@ -23,10 +20,13 @@ import {
   type NewFile,
   type Proposal,
   revocationsIn,
-} from '../authority/changes/proposal.ts';
-import type { AuthorityConfig } from '../authority/config.ts';
-import type { CaFiles } from '../authority/files/ca-files.ts';
-import { type KeyHistory, newRevocations } from '../authority/history/key-history.ts';
+} from '../../../ca/changes/proposal.ts';
+import type { AuthorityConfig } from '../../../ca/config.ts';
+import type { CaFiles } from '../../../ca/files/ca-files.ts';
+import { type KeyHistory, newRevocations } from '../../../ca/history/key-history.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import type { Context } from '../../../cli/command.ts';
+import type { Config } from '../../../config/config.ts';
 import { fetchImpact, type Plan } from './plan.ts';
 import { knownCertificates } from './server-state.ts';
 

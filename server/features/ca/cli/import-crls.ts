@@ -9,20 +9,20 @@ import { pluralize } from '../../../../core/lib/time.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { type Certificate, formatSubject } from '../../../../io/pki/x509/certificate.ts';
 import { attempt, explainReading } from '../../../../io/pki/x509/refusal.ts';
-import { textOption } from '../../../cli/command.ts';
-import { paragraphs } from '../../../cli/layout.ts';
-import { show, warn } from '../../../cli/server-command.ts';
 import {
   importWarnings,
   type ParentCrl,
   readParentCrl,
   withoutReleasedHolds,
-} from '../authority/chain/parent-crl.ts';
-import type { Proposal } from '../authority/changes/proposal.ts';
-import { CaError } from '../authority/config.ts';
-import { crlsInPem, sizeError } from '../authority/history/crl-files.ts';
-import { certificatesOf, keyHash, revocationsOf } from '../authority/history/derive.ts';
-import { type KeyHistory, newRevocations } from '../authority/history/key-history.ts';
+} from '../../../ca/chain/parent-crl.ts';
+import type { Proposal } from '../../../ca/changes/proposal.ts';
+import { CaError } from '../../../ca/config.ts';
+import { crlsInPem, sizeError } from '../../../ca/history/crl-files.ts';
+import { certificatesOf, keyHash, revocationsOf } from '../../../ca/history/derive.ts';
+import { type KeyHistory, newRevocations } from '../../../ca/history/key-history.ts';
+import { textOption } from '../../../cli/command.ts';
+import { paragraphs } from '../../../cli/layout.ts';
+import { show, warn } from '../../../cli/server-command.ts';
 import { approve, fetchImpact } from './plan.ts';
 import { confirmEntries, knownCertificates } from './server-state.ts';
 import { type CaCommand, type CaSession, publish, saveChain, withKeptCrls } from './session.ts';

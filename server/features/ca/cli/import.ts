@@ -6,20 +6,20 @@ import { existsSync } from 'node:fs';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
-import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
-import { show, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import {
   firstRequest,
   importableKeys,
   importChain,
   nextRequest,
-} from '../authority/changes/external-parent.ts';
-import { type NewFile, type Proposal, verify } from '../authority/changes/proposal.ts';
-import { CaError, caPaths } from '../authority/config.ts';
-import { type CertFile, openKey, readCertFile, readGivenFile } from '../authority/files/read.ts';
-import { generationsOf, latestGeneration } from '../authority/history/key-history.ts';
-import { requireUnrevoked } from '../authority/history/revoked-key.ts';
-import { sealKey } from '../authority/history/sealed-key.ts';
+} from '../../../ca/changes/external-parent.ts';
+import { type NewFile, type Proposal, verify } from '../../../ca/changes/proposal.ts';
+import { CaError, caPaths } from '../../../ca/config.ts';
+import { type CertFile, openKey, readCertFile, readGivenFile } from '../../../ca/files/read.ts';
+import { generationsOf, latestGeneration } from '../../../ca/history/key-history.ts';
+import { requireUnrevoked } from '../../../ca/history/revoked-key.ts';
+import { sealKey } from '../../../ca/history/sealed-key.ts';
+import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import { show, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import { refuseMarkedCa } from '../existing.ts';
 import { importCrls, withGivenCrls } from './import-crls.ts';
 import { withKeyPassword } from './key-password.ts';

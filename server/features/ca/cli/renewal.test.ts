@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import type { OpenedCa } from '../../../ca/ca.ts';
+import { openCa } from '../../../ca/testing/open-ca.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
-import type { OpenedCa } from '../authority/ca.ts';
-import { openCa } from '../authority/testing/open-ca.ts';
 
 const directory = tempDir();
 const at = (name: string): string => join(directory, name);

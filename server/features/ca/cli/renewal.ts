@@ -11,18 +11,18 @@ import {
 } from '../../../../io/pki/x509/certificate.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../io/printable.ts';
+import { CRL_LABEL } from '../../../ca/chain/root-crl.ts';
+import { newRoot, requireSwitched, switchRoot } from '../../../ca/changes/new-root.ts';
+import { beginCeremony, renew } from '../../../ca/changes/renewal.ts';
+import { type AuthorityConfig, CaError, caPaths } from '../../../ca/config.ts';
+import { readCertFile } from '../../../ca/files/read.ts';
+import { saveCertificates } from '../../../ca/files/save.ts';
+import { certificatesOf } from '../../../ca/history/derive.ts';
+import { generationsOf, latestGeneration } from '../../../ca/history/key-history.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { paragraphs } from '../../../cli/layout.ts';
 import { show, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import { fingerprint } from '../authorities.ts';
-import { CRL_LABEL } from '../authority/chain/root-crl.ts';
-import { newRoot, requireSwitched, switchRoot } from '../authority/changes/new-root.ts';
-import { beginCeremony, renew } from '../authority/changes/renewal.ts';
-import { type AuthorityConfig, CaError, caPaths } from '../authority/config.ts';
-import { readCertFile } from '../authority/files/read.ts';
-import { saveCertificates } from '../authority/files/save.ts';
-import { certificatesOf } from '../authority/history/derive.ts';
-import { generationsOf, latestGeneration } from '../authority/history/key-history.ts';
 import { withKeyPassword } from './key-password.ts';
 import { approve } from './plan.ts';
 import {

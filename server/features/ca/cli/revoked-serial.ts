@@ -16,11 +16,11 @@ import {
   isSelfIssued,
 } from '../../../../io/pki/x509/certificate.ts';
 import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
+import { requireSwitched } from '../../../ca/changes/new-root.ts';
+import { CaError } from '../../../ca/config.ts';
+import { latestGeneration } from '../../../ca/history/key-history.ts';
 import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import { textOption } from '../../../cli/command.ts';
-import { requireSwitched } from '../authority/changes/new-root.ts';
-import { CaError } from '../authority/config.ts';
-import { latestGeneration } from '../authority/history/key-history.ts';
 import type { CaSession } from './session.ts';
 
 /** The value of --revoke, completed if it is a long enough prefix. Throws CaError. */

@@ -16,22 +16,22 @@ import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { type Issuer, makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import { truncateList } from '../../../../io/printable.ts';
-import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
-import { messageText, paragraphs } from '../../../cli/layout.ts';
-import { show, warnIfGiven } from '../../../cli/server-command.ts';
-import { fingerprint } from '../authorities.ts';
-import { CRL_LABEL } from '../authority/chain/root-crl.ts';
-import { requireSwitched } from '../authority/changes/new-root.ts';
+import { CRL_LABEL } from '../../../ca/chain/root-crl.ts';
+import { requireSwitched } from '../../../ca/changes/new-root.ts';
 import {
   beginCeremony,
   knowsRevocations,
   openRootKey,
   signCrl,
-} from '../authority/changes/renewal.ts';
-import { CaError } from '../authority/config.ts';
-import { keyHash } from '../authority/history/derive.ts';
-import { generationsOf, isListedIn, latestGeneration } from '../authority/history/key-history.ts';
-import { serialsToRevoke } from '../authority/history/revoked-key.ts';
+} from '../../../ca/changes/renewal.ts';
+import { CaError } from '../../../ca/config.ts';
+import { keyHash } from '../../../ca/history/derive.ts';
+import { generationsOf, isListedIn, latestGeneration } from '../../../ca/history/key-history.ts';
+import { serialsToRevoke } from '../../../ca/history/revoked-key.ts';
+import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import { messageText, paragraphs } from '../../../cli/layout.ts';
+import { show, warnIfGiven } from '../../../cli/server-command.ts';
+import { fingerprint } from '../authorities.ts';
 import { exposedKeysText, fetchCas, refuseExposedSuccessor } from './exposed-keys.ts';
 import { approve, fetchImpact, type Impact } from './plan.ts';
 import { parseReason } from './reason.ts';

@@ -7,15 +7,15 @@ import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import type { Infer } from '../../../api/schema.ts';
+import type { CaState } from '../../../ca/changes/proposal.ts';
+import { CaError } from '../../../ca/config.ts';
+import type { CaFiles } from '../../../ca/files/ca-files.ts';
+import { certificateId, readableCertificates } from '../../../ca/history/chain-record.ts';
+import { keyHash } from '../../../ca/history/derive.ts';
+import { uniqueCertificates } from '../../../ca/history/key-history.ts';
 import { type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
 import type { CA_STATE } from '../api/schemas.ts';
-import type { CaState } from '../authority/changes/proposal.ts';
-import { CaError } from '../authority/config.ts';
-import type { CaFiles } from '../authority/files/ca-files.ts';
-import { certificateId, readableCertificates } from '../authority/history/chain-record.ts';
-import { keyHash } from '../authority/history/derive.ts';
-import { uniqueCertificates } from '../authority/history/key-history.ts';
 
 type ServerState = Infer<typeof CA_STATE>;
 

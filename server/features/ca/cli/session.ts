@@ -19,15 +19,9 @@ import { generateCaKey, isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { StoreError } from '../../../../io/store/store.ts';
-import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
-import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
-import { paragraphs } from '../../../cli/layout.ts';
-import { findServerStrictly, warn, warnIfGiven } from '../../../cli/server-command.ts';
-import { implausibleClockError } from '../../../host/build-date.ts';
-import { certifiedUrl, hostOf } from '../addresses.ts';
-import { readParentCrls, receivedAt, withoutSuperseded } from '../authority/chain/parent-crl.ts';
-import { CRL_LABEL } from '../authority/chain/root-crl.ts';
-import { newChainWarnings } from '../authority/chain/warnings.ts';
+import { readParentCrls, receivedAt, withoutSuperseded } from '../../../ca/chain/parent-crl.ts';
+import { CRL_LABEL } from '../../../ca/chain/root-crl.ts';
+import { newChainWarnings } from '../../../ca/chain/warnings.ts';
 import {
   type CaState,
   filesToPublish,
@@ -36,16 +30,22 @@ import {
   type NewFile,
   type Proposal,
   verify,
-} from '../authority/changes/proposal.ts';
-import { tryLeaves } from '../authority/changes/trial-leaves.ts';
-import { type AuthorityConfig, CaError, caPaths } from '../authority/config.ts';
-import type { CaContext, CaFiles } from '../authority/files/ca-files.ts';
-import { firstSecret } from '../authority/files/cluster-secret-file.ts';
-import { loadIfPresent } from '../authority/files/open.ts';
-import { openKey } from '../authority/files/read.ts';
-import { saveCertificates, saveKey } from '../authority/files/save.ts';
-import { crlsInPem, MAX_PARENT_CRL_BYTES, TOO_LARGE } from '../authority/history/crl-files.ts';
-import { generationOnDisk, latestGeneration } from '../authority/history/key-history.ts';
+} from '../../../ca/changes/proposal.ts';
+import { tryLeaves } from '../../../ca/changes/trial-leaves.ts';
+import { type AuthorityConfig, CaError, caPaths } from '../../../ca/config.ts';
+import type { CaContext, CaFiles } from '../../../ca/files/ca-files.ts';
+import { firstSecret } from '../../../ca/files/cluster-secret-file.ts';
+import { loadIfPresent } from '../../../ca/files/open.ts';
+import { openKey } from '../../../ca/files/read.ts';
+import { saveCertificates, saveKey } from '../../../ca/files/save.ts';
+import { crlsInPem, MAX_PARENT_CRL_BYTES, TOO_LARGE } from '../../../ca/history/crl-files.ts';
+import { generationOnDisk, latestGeneration } from '../../../ca/history/key-history.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import { paragraphs } from '../../../cli/layout.ts';
+import { findServerStrictly, warn, warnIfGiven } from '../../../cli/server-command.ts';
+import { implausibleClockError } from '../../../host/build-date.ts';
+import { certifiedUrl, hostOf } from '../addresses.ts';
 import { waitingText } from '../checks.ts';
 import { readHeldRoots } from '../held-roots.ts';
 import { hostSecret } from '../host-key.ts';

@@ -10,6 +10,11 @@ import { toPem } from '../../../../io/pki/pem.ts';
 import { explainReading } from '../../../../io/pki/x509/refusal.ts';
 import { summarize } from '../../../../io/pki/x509/summary.ts';
 import { formatDate, quote } from '../../../../io/printable.ts';
+import { CSR_LABEL } from '../../../ca/changes/external-parent.ts';
+import { beginCeremony, type Ceremony, signed } from '../../../ca/changes/renewal.ts';
+import { planSubordinate, signerChain } from '../../../ca/changes/subordinate.ts';
+import { CaError } from '../../../ca/config.ts';
+import { keyHash } from '../../../ca/history/derive.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import {
@@ -23,11 +28,6 @@ import {
 import { daysOption, formatDetails } from '../../../cli/search-results.ts';
 import { show, warnIfGiven } from '../../../cli/server-command.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
-import { CSR_LABEL } from '../authority/changes/external-parent.ts';
-import { beginCeremony, type Ceremony, signed } from '../authority/changes/renewal.ts';
-import { planSubordinate, signerChain } from '../authority/changes/subordinate.ts';
-import { CaError } from '../authority/config.ts';
-import { keyHash } from '../authority/history/derive.ts';
 import { MAX_CONSTRAINTS } from '../settings/cas.ts';
 import { limitsOf, permittedText, type SubordinateDetails } from '../subordinates/queries.ts';
 import { readRequest, type SubordinateRequest } from '../subordinates/request.ts';

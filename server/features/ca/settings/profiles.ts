@@ -5,13 +5,13 @@ import type { CertificateTerms } from '../../../../core/features/ca/issuance.ts'
 import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
 import { OID } from '../../../../io/pki/x509/oids.ts';
 import { quote } from '../../../../io/printable.ts';
+import { purposeOid } from '../../../ca/leaves/purposes.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Diagnostic } from '../../../config/error.ts';
 import type { Path } from '../../../config/locate.ts';
 import { ALLOWLIST, type Restriction } from '../../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import type { Violation } from '../../../config/violation.ts';
-import { purposeOid } from '../authority/leaves/purposes.ts';
 
 const DAY_SECS = 86_400;
 /** A stolen key stays usable this long without revocation. Public CAs allow no more either. */

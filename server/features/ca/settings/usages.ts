@@ -1,16 +1,16 @@
 // Warnings about a profile's key_usage and eku. They are never errors: a released config must load,
 // and a certificate that some software rejects may work elsewhere.
-// Never here: the key usages that each EKU needs (authority/leaves/purposes.ts).
+// Never here: the key usages that each EKU needs (server/ca/leaves/purposes.ts).
 
 import type { LeafKeyUsage } from '../../../../core/features/ca/issuance.ts';
 import type { DottedOid } from '../../../../core/lib/x509.ts';
 import { KEY_TYPES, type KeyType } from '../../../../io/pki/x509/key-type.ts';
 import { OID } from '../../../../io/pki/x509/oids.ts';
 import type { KeyKind } from '../../../../io/pki/x509/public-key.ts';
+import { leafKeyUsages } from '../../../ca/leaves/leaf-policy.ts';
+import { findPurpose, isTimeStampingOnly, isUsable } from '../../../ca/leaves/purposes.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Violation } from '../../../config/violation.ts';
-import { leafKeyUsages } from '../authority/leaves/leaf-policy.ts';
-import { findPurpose, isTimeStampingOnly, isUsable } from '../authority/leaves/purposes.ts';
 import { KEY_USAGES, type ProfileConfig, profilesIn, usagesOf } from './profiles.ts';
 
 interface Warning extends Omit<Violation, 'paths'> {

@@ -3,9 +3,9 @@
 
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { formatDate, shellWord } from '../../../../io/printable.ts';
+import type { OpenedCa } from '../../../ca/ca.ts';
+import type { SubordinateCa } from '../../../ca/history/subordinates.ts';
 import { check, type Finding } from '../../../health/check.ts';
-import type { OpenedCa } from '../authority/ca.ts';
-import type { SubordinateCa } from '../authority/history/subordinates.ts';
 import { MAX_WARNING_DAYS, reminderDays } from '../checks.ts';
 import { caOption, signingOptions } from '../next-steps.ts';
 import { type CaConfig, defaultFirst } from '../settings/cas.ts';

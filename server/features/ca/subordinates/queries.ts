@@ -4,11 +4,11 @@ import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { NO_DOMAIN } from '../../../../io/pki/x509/placeholders.ts';
 import { summarize } from '../../../../io/pki/x509/summary.ts';
 import type { Infer } from '../../../api/schema.ts';
+import type { OpenedCa } from '../../../ca/ca.ts';
+import { constrainsUris, constraintsIn } from '../../../ca/chain/limits.ts';
+import { withoutPlaceholders } from '../../../ca/chain/name-constraints.ts';
+import { pathLengthLimit } from '../../../ca/chain/warnings.ts';
 import type { SUBORDINATE } from '../api/schemas.ts';
-import type { OpenedCa } from '../authority/ca.ts';
-import { constrainsUris, constraintsIn } from '../authority/chain/limits.ts';
-import { withoutPlaceholders } from '../authority/chain/name-constraints.ts';
-import { pathLengthLimit } from '../authority/chain/warnings.ts';
 
 export type SubordinateDetails = Infer<typeof SUBORDINATE>;
 

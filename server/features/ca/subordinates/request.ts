@@ -13,9 +13,9 @@ import { attributesOf, commonNamesOf, isSameName } from '../../../../io/pki/x509
 import { attempt, unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 import { nameText } from '../../../../io/pki/x509/summary.ts';
 import { printable } from '../../../../io/printable.ts';
+import { CSR_LABEL } from '../../../ca/changes/external-parent.ts';
+import { keyHash } from '../../../ca/history/derive.ts';
 import type { CaSource } from '../authorities.ts';
-import { CSR_LABEL } from '../authority/changes/external-parent.ts';
-import { keyHash } from '../authority/history/derive.ts';
 import type { Authorities } from '../issuers.ts';
 
 export type SubordinateRequest = Pick<Certificate, 'subject' | 'spki'>;

@@ -13,10 +13,10 @@ import { nameText } from '../../../../io/pki/x509/summary.ts';
 import { route, type ServerSide } from '../../../api/route.ts';
 import * as s from '../../../api/schema.ts';
 import { optionalText } from '../../../api/shape.ts';
+import { readableCertificates } from '../../../ca/history/chain-record.ts';
+import { keyHash } from '../../../ca/history/derive.ts';
+import { isSubordinateOf, type SubordinateCa } from '../../../ca/history/subordinates.ts';
 import { unknownCa } from '../api/files.ts';
-import { readableCertificates } from '../authority/history/chain-record.ts';
-import { keyHash } from '../authority/history/derive.ts';
-import { isSubordinateOf, type SubordinateCa } from '../authority/history/subordinates.ts';
 import { readRequest, requestError, type SubordinateRequest } from './request.ts';
 import { findSubordinate, successionOf } from './succession.ts';
 

@@ -7,7 +7,7 @@ import { matchSerial } from '../../../../core/lib/serial.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { done, refusal } from '../../../../core/runtime/result.ts';
 import { quote } from '../../../../io/printable.ts';
-import type { SubordinateCa } from '../authority/history/subordinates.ts';
+import type { SubordinateCa } from '../../../ca/history/subordinates.ts';
 
 export interface Succession {
   /** The one that the operator named, and the latest with the same subject and key. */

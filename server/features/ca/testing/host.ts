@@ -4,13 +4,13 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { OpenedCa } from '../../../ca/ca.ts';
+import { openCa } from '../../../ca/testing/open-ca.ts';
 import type { Context } from '../../../cli/command.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import type { Config } from '../../../config/config.ts';
 import { configOf, configText, type Member } from '../../../testing/member.ts';
 import { type Start, withMembers } from '../../../testing/members.ts';
-import type { OpenedCa } from '../authority/ca.ts';
-import { openCa } from '../authority/testing/open-ca.ts';
 import { plainConfig } from '../plain-config.ts';
 
 export function withHost(use: (host: Host) => Promise<void>): Promise<void> {
@@ -84,7 +84,7 @@ export class Host {
     return `${code} ${err}${out}`.replace(/\s+/g, ' ');
   }
 
-  /** The first arguments of the functions in authority/testing/ceremony.ts. */
+  /** The first arguments of the functions in server/ca/testing/ceremony.ts. */
   ceremony(nowMs: number = Date.now()) {
     const { config } = this;
     return [plainConfig(config, config.ca[0]!), { nowMs, random: randomBytes }] as const;

@@ -16,6 +16,7 @@ import { findCsr } from '../../../../io/pki/x509/manual-csr.ts';
 import { explainReading } from '../../../../io/pki/x509/refusal.ts';
 import { plainJson, printable, printableData } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
+import { keyTypeIn, newKey, passwordError } from '../../../ca/leaves/key-bundle.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
@@ -29,7 +30,6 @@ import { outputPath, PKCS12_NAME, requirePrinted } from '../../../cli/output-fil
 import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
 import { daysOption } from '../../../cli/search-results.ts';
 import { findServer, show, warn } from '../../../cli/server-command.ts';
-import { keyTypeIn, newKey, passwordError } from '../../ca/authority/leaves/key-bundle.ts';
 import { splitNames } from '../api/name-list.ts';
 import { certificateNamedBy } from '../cli/serial.ts';
 import { csrRenewalOutput, renewalOutput, requireOwnPkcs12 } from './files/in-place.ts';

@@ -4,12 +4,12 @@
 import { isOperatorManaged } from '../../../../core/features/acme/records/same-holder.ts';
 import { MTC_PROFILE } from '../../../../core/features/issuance-log/contract.ts';
 import { KEY_TYPES, type KeyType } from '../../../../io/pki/x509/key-type.ts';
+import { keyTypeIn } from '../../../ca/leaves/key-bundle.ts';
+import { DEFAULT_KEY_TYPE, type KeyFormat } from '../../../ca/leaves/key-formats.ts';
 import { type Choice, renderDialog, renderSelect } from '../../../console/controls.ts';
 import { pemText } from '../../../console/format.ts';
 import { may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
-import { keyTypeIn } from '../../ca/authority/leaves/key-bundle.ts';
-import { DEFAULT_KEY_TYPE, type KeyFormat } from '../../ca/authority/leaves/key-formats.ts';
 import type { CaDetails } from '../../ca/queries.ts';
 import type { CertificateDetails } from '../queries/certificates.ts';
 

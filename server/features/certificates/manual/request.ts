@@ -20,8 +20,8 @@ import {
 import { attempt } from '../../../../io/pki/x509/refusal.ts';
 import type { RouteRequest } from '../../../api/route.ts';
 import { BadRequest } from '../../../api/shape.ts';
-import { chooseNames, isMeantAsCommonName } from '../../ca/authority/leaves/manual-names.ts';
-import { renewedNames } from '../../ca/authority/leaves/renewed-names.ts';
+import { chooseNames, isMeantAsCommonName } from '../../../ca/leaves/manual-names.ts';
+import { renewedNames } from '../../../ca/leaves/renewed-names.ts';
 import { splitNames } from '../api/name-list.ts';
 
 export interface ManualBody

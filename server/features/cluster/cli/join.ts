@@ -13,6 +13,9 @@ import { trustingContext } from '../../../../io/pki/client-tls.ts';
 import { readAnyPrivateKey } from '../../../../io/pki/credentials.ts';
 import { readTlsTrust } from '../../../../io/pki/trust-anchors.ts';
 import { printable, shellWord } from '../../../../io/printable.ts';
+import { firstSecret, readSecretFile } from '../../../ca/files/cluster-secret-file.ts';
+import { keyIdsOf } from '../../../ca/files/database-match.ts';
+import { loadIfPresent } from '../../../ca/files/open.ts';
 import type { Context, OptionValues } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
 import { note } from '../../../cli/server-command.ts';
@@ -22,9 +25,6 @@ import { readConfig } from '../../../config/read.ts';
 import { describeSource } from '../../../config/secret-source.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
 import { thisMachine } from '../../../host/machine.ts';
-import { firstSecret, readSecretFile } from '../../ca/authority/files/cluster-secret-file.ts';
-import { keyIdsOf } from '../../ca/authority/files/database-match.ts';
-import { loadIfPresent } from '../../ca/authority/files/open.ts';
 import {
   attestationRootPaths,
   type JoinSettings,

@@ -23,13 +23,13 @@ import type { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { openTestbed } from '../../../../tools/rig/testbed.ts';
 import { until } from '../../../../tools/rig/until.ts';
+import { readSecretFile } from '../../../ca/files/cluster-secret-file.ts';
+import { readChainRecords } from '../../../ca/history/chain-record.ts';
+import { unsealKey } from '../../../ca/history/sealed-key.ts';
+import { path, succeeds } from '../../../ca/testing/openssl.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { openStore } from '../../../node/store.ts';
 import { databaseConfig } from '../../../testing/config.ts';
-import { readSecretFile } from '../../ca/authority/files/cluster-secret-file.ts';
-import { readChainRecords } from '../../ca/authority/history/chain-record.ts';
-import { unsealKey } from '../../ca/authority/history/sealed-key.ts';
-import { path, succeeds } from '../../ca/authority/testing/openssl.ts';
 import type { Change } from '../schemas.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);

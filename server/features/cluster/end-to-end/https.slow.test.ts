@@ -8,8 +8,8 @@ import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { openCa } from '../../../ca/testing/open-ca.ts';
 import { readConfig } from '../../../testing/config.ts';
-import { openCa } from '../../ca/authority/testing/open-ca.ts';
 import { issueToServer } from '../../own-tls/own-certificate.ts';
 
 const CLIENT = new URL('../../../../io/peer/https-client.js', import.meta.url).href;

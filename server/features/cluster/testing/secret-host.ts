@@ -7,12 +7,12 @@ import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { textLog } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import type { LaterFile } from '../../../ca/files/ca-files.ts';
+import { openCa } from '../../../ca/testing/open-ca.ts';
 import { createCas } from '../../../cli/testing/node-directory.ts';
 import { openStore } from '../../../node/store.ts';
 import { ServerNode } from '../../../serve/node.ts';
 import { readConfig } from '../../../testing/config.ts';
-import type { LaterFile } from '../../ca/authority/files/ca-files.ts';
-import { openCa } from '../../ca/authority/testing/open-ca.ts';
 import { plainConfig } from '../../ca/plain-config.ts';
 
 const directory = tempDir();

@@ -10,9 +10,9 @@ import { createNode } from '../../../../tools/load/akamu.ts';
 import type { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { getText } from '../../../../tools/rig/connection.ts';
 import { openTestbed, type Testbed } from '../../../../tools/rig/testbed.ts';
+import { readSecretFile } from '../../../ca/files/cluster-secret-file.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { type Passed, startTap, type Tap } from '../../../testing/tap.ts';
-import { readSecretFile } from '../../ca/authority/files/cluster-secret-file.ts';
 import type { SecretStatus } from '../schemas.ts';
 
 export interface Backup {

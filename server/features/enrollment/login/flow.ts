@@ -19,6 +19,8 @@ import { unwrapOrRefuse } from '../../../../io/pki/x509/refusal.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { withCookie } from '../../../api/answer.ts';
 import { queryString } from '../../../api/caller.ts';
+import { type NewKey, newKey, toPkcs12 } from '../../../ca/leaves/key-bundle.ts';
+import { DEFAULT_KEY_TYPE } from '../../../ca/leaves/key-formats.ts';
 import { clientAddress, rateLimitKey } from '../../../http/client-address.ts';
 import {
   type Attempt,
@@ -34,8 +36,6 @@ import {
   type Identity,
   redeemCode,
 } from '../../../openid/provider.ts';
-import { type NewKey, newKey, toPkcs12 } from '../../ca/authority/leaves/key-bundle.ts';
-import { DEFAULT_KEY_TYPE } from '../../ca/authority/leaves/key-formats.ts';
 import { askCore, type EnrollmentOptions } from '../est.ts';
 import { type EstRequest, readCsr } from '../request.ts';
 import { type EstResponse, errorResponse, refusalResponse, unavailable } from '../response.ts';

@@ -6,7 +6,7 @@ import { crlUrlsOf } from '../../../../io/pki/x509/distribution-point.ts';
 import { accessUrlsOf, findExtension } from '../../../../io/pki/x509/extension-reader.ts';
 import { isSameName } from '../../../../io/pki/x509/name.ts';
 import { OID } from '../../../../io/pki/x509/oids.ts';
-import { readPurposes } from '../../ca/authority/chain/limits.ts';
+import { readPurposes } from '../../../ca/chain/limits.ts';
 
 export interface OldUrl {
   readonly kind: 'CRL' | 'OCSP' | 'issuer';

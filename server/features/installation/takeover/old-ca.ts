@@ -8,21 +8,21 @@ import { isCrlSignedBy } from '../../../../io/pki/x509/crl-reader.ts';
 import { isSameName } from '../../../../io/pki/x509/name.ts';
 import { attempt, explainReading } from '../../../../io/pki/x509/refusal.ts';
 import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
-import { findParentChains, isSameIssuer, refuseBroken } from '../../ca/authority/chain/chain.ts';
-import { chainLimits } from '../../ca/authority/chain/limits.ts';
+import { findParentChains, isSameIssuer, refuseBroken } from '../../../ca/chain/chain.ts';
+import { chainLimits } from '../../../ca/chain/limits.ts';
 import {
   type ParentCrl,
   readParentCrls,
   receivedAt,
   withoutSuperseded,
-} from '../../ca/authority/chain/parent-crl.ts';
-import { validFirst } from '../../ca/authority/chain/valid-first.ts';
-import { chainErrors } from '../../ca/authority/chain/warnings.ts';
-import { CaError } from '../../ca/authority/config.ts';
-import { checkCa } from '../../ca/authority/files/read.ts';
-import { fitsCertFile } from '../../ca/authority/history/crl-files.ts';
-import { revocationsOf } from '../../ca/authority/history/derive.ts';
-import { isListedIn } from '../../ca/authority/history/key-history.ts';
+} from '../../../ca/chain/parent-crl.ts';
+import { validFirst } from '../../../ca/chain/valid-first.ts';
+import { chainErrors } from '../../../ca/chain/warnings.ts';
+import { CaError } from '../../../ca/config.ts';
+import { checkCa } from '../../../ca/files/read.ts';
+import { fitsCertFile } from '../../../ca/history/crl-files.ts';
+import { revocationsOf } from '../../../ca/history/derive.ts';
+import { isListedIn } from '../../../ca/history/key-history.ts';
 import type { Folder } from './folder.ts';
 
 export interface OldCa {

@@ -6,8 +6,8 @@ import { withContext } from '../../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { explainReading } from '../../../../io/pki/x509/refusal.ts';
 import { shellWord } from '../../../../io/printable.ts';
+import { readCertFile } from '../../../ca/files/read.ts';
 import { type Context, type OptionValues, operatorPath, textOption } from '../../../cli/command.ts';
-import { readCertFile } from '../../ca/authority/files/read.ts';
 import { type LogAuthority, readLogAuthority } from '../authority-certificate.ts';
 
 const USUAL = 'log-anchor.pem';

@@ -12,10 +12,10 @@ import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { isCaCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { attempt, explainReading } from '../../../../io/pki/x509/refusal.ts';
 import { shellWord, truncateList } from '../../../../io/printable.ts';
+import { readCertFile } from '../../../ca/files/read.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { findServerStrictly, show } from '../../../cli/server-command.ts';
-import { readCertFile } from '../../ca/authority/files/read.ts';
 import {
   type AuditOptions,
   auditLog,

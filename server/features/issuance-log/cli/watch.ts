@@ -17,6 +17,7 @@ import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { findExtension, readAltNames } from '../../../../io/pki/x509/extension-reader.ts';
 import { commonNamesOf } from '../../../../io/pki/x509/name.ts';
 import { formatDate, plainJson, printable } from '../../../../io/printable.ts';
+import { isSpellingOf } from '../../../ca/leaves/leaf-policy.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
@@ -26,7 +27,6 @@ import {
   UsageError,
 } from '../../../cli/command.ts';
 import { findServer, warn } from '../../../cli/server-command.ts';
-import { isSpellingOf } from '../../ca/authority/leaves/leaf-policy.ts';
 import { entriesFor } from '../certificate-proof.ts';
 import { readLogEntry } from '../entry.ts';
 import type { KnownEntry } from '../schemas.ts';

@@ -10,8 +10,8 @@ import { subjectAltName } from '../../../../io/pki/x509/extensions.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../io/pki/x509/name.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import type { OpenedCa } from '../../ca/authority/ca.ts';
-import { openCa } from '../../ca/authority/testing/open-ca.ts';
+import type { OpenedCa } from '../../../ca/ca.ts';
+import { openCa } from '../../../ca/testing/open-ca.ts';
 
 export const NOW_MS = Math.floor(Date.now() / 1000) * 1000;
 /** 491231000000Z in index.txt. */

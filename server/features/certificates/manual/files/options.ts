@@ -1,10 +1,10 @@
 // Reads the options of `akamu cert create` and `renew` that say what to generate, and where it goes.
 
 import { KEY_TYPES, type KeyType } from '../../../../../io/pki/x509/key-type.ts';
+import { KEY_FORMATS, type KeyFormat } from '../../../../ca/leaves/key-formats.ts';
 import { requireChoice } from '../../../../cli/choice.ts';
 import { type OptionValues, textOption, UsageError } from '../../../../cli/command.ts';
 import { PKCS12_NAME } from '../../../../cli/output-file.ts';
-import { KEY_FORMATS, type KeyFormat } from '../../../ca/authority/leaves/key-formats.ts';
 
 export interface KeyOptions {
   readonly format: KeyFormat;

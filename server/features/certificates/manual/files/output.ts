@@ -8,6 +8,8 @@ import { OperatorError } from '../../../../../io/operator-error.ts';
 import { hasAnyKey } from '../../../../../io/pki/credential-file.ts';
 import { fromPem } from '../../../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
+import { toPkcs12 } from '../../../../ca/leaves/key-bundle.ts';
+import type { KeyFormat } from '../../../../ca/leaves/key-formats.ts';
 import type { Context, OptionValues } from '../../../../cli/command.ts';
 import {
   readReplacedFile,
@@ -18,8 +20,6 @@ import {
 } from '../../../../cli/output-file.ts';
 import { warn, warnIfGiven } from '../../../../cli/server-command.ts';
 import type { Config } from '../../../../config/config.ts';
-import { toPkcs12 } from '../../../ca/authority/leaves/key-bundle.ts';
-import type { KeyFormat } from '../../../ca/authority/leaves/key-formats.ts';
 import type { Signed } from '../schemas.ts';
 import { possibleKeysOf } from './contents.ts';
 import { defaultKeyPath, type KeyOptions } from './options.ts';
