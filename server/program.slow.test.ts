@@ -10,10 +10,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../core/testing/skip.ts';
 import { tempDir } from '../io/testing/temp-dir.ts';
+import { ENTRY_POINT } from '../tools/rig/akamu-process.ts';
 import { NODE_A } from './features/cluster/testing/status.ts';
 
-const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
-const SIMULATOR = fileURLToPath(new URL('../sim/bundle.js', import.meta.url));
+const SIMULATOR = fileURLToPath(new URL('../dist/sim/cli-main.js', import.meta.url));
 
 // Node.js warns on stderr if both are set, and the test runner sets one of them.
 delete process.env['FORCE_COLOR'];
@@ -25,12 +25,12 @@ interface ProgramRun {
 }
 
 function akamu(...args: string[]): ProgramRun {
-  return spawnSync(process.execPath, [PROGRAM, ...args], { encoding: 'utf8' });
+  return spawnSync(process.execPath, [ENTRY_POINT, ...args], { encoding: 'utf8' });
 }
 
 /** Runs a shell command line in which `akamu` is the program under test. */
 function shell(line: string): ProgramRun {
-  const start = `akamu() { '${process.execPath}' '${PROGRAM}' "$@"; }; ${line}`;
+  const start = `akamu() { '${process.execPath}' '${ENTRY_POINT}' "$@"; }; ${line}`;
   return spawnSync('sh', ['-c', start], { encoding: 'utf8' });
 }
 
@@ -47,7 +47,14 @@ test('watching the status ends when the output pipe closes', async () => {
     await new Promise<void>((resolve) => server.listen(socket, resolve));
     const file = join(directory, 'akamu.toml');
     writeFileSync(file, `[admin]\nlisten_addr = "unix:${socket}"\n`);
-    const child = spawn(process.execPath, [PROGRAM, 'cluster', 'status', '--watch', '-c', file]);
+    const child = spawn(process.execPath, [
+      ENTRY_POINT,
+      'cluster',
+      'status',
+      '--watch',
+      '-c',
+      file,
+    ]);
     const exited = new Promise((resolve) => child.once('exit', resolve));
     child.stdout.once('data', () => child.stdout.destroy());
     assert.is(await text(child.stderr), '');
@@ -90,7 +97,14 @@ function serveAfter(script: string, config: string, wrapper: readonly string[] =
   const cwd = tempDir();
   writeFileSync(join(cwd, 'before.cjs'), script);
   writeFileSync(join(cwd, 'akamu.toml'), config);
-  const [program, ...args] = [...wrapper, process.execPath, '-r', './before.cjs', PROGRAM, 'serve'];
+  const [program, ...args] = [
+    ...wrapper,
+    process.execPath,
+    '-r',
+    './before.cjs',
+    ENTRY_POINT,
+    'serve',
+  ];
   const options = { cwd, encoding: 'utf8', timeout: 20_000, killSignal: 'SIGKILL' } as const;
   return { ...spawnSync(program!, args, options), files: readdirSync(cwd).sort() };
 }
@@ -125,7 +139,7 @@ pid1Test('as PID 1, a stop signal that comes before the program has loaded ends 
 });
 
 pid1Test('as PID 1, a command that gets no signal runs to its end', () => {
-  const args = [...AS_PID_1.slice(1), process.execPath, PROGRAM, '--version'];
+  const args = [...AS_PID_1.slice(1), process.execPath, ENTRY_POINT, '--version'];
   const { status, stdout } = spawnSync('unshare', args, { encoding: 'utf8' });
   assert.is(status, 0);
   assert.match(stdout, /^akamu \d/);

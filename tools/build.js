@@ -1,11 +1,8 @@
-// Builds the program into dist/: `node tools/build.js`. With `--clean` it starts from nothing, and
-// with `--no-tests` it leaves out the tests. It checks no types; `npm run check` does.
+// Bundles the program into dist/: `node tools/build.js`. It checks no types; `npm run check` does.
 // Without esbuild, an earlier build is kept for running, but never packed.
-// Never here: a static import of an installed package, since it may be missing.
+// Never here: TypeScript or a static import of it, since an old Node.js must get as far as the error.
 
-import { existsSync, readFileSync, rmSync } from 'node:fs';
-import { writePackageFiles } from './build/package-files.js';
-import { updateDist } from './build/update.js';
+import { existsSync, readFileSync } from 'node:fs';
 
 process.chdir(`${import.meta.dirname}/..`);
 requireNode();
@@ -23,9 +20,7 @@ function requireNode() {
 
 async function build() {
   try {
-    if (process.argv.includes('--clean')) rmSync('dist', { recursive: true, force: true });
-    await updateDist({ withTests: !process.argv.includes('--no-tests') });
-    writePackageFiles();
+    await (await import('./build/update.ts')).updateDist();
     return 0;
   } catch (error) {
     const { message, code } = /** @type {NodeJS.ErrnoException} */ (error);
@@ -43,7 +38,7 @@ function explain() {
   const isInstalling = ['ci', 'install'].includes(command);
   // With ignore-scripts, only a failure of `npm run build` keeps an earlier build from being packed.
   const needsNewBuild = script === 'build' || ['pack', 'publish'].includes(command);
-  const isKept = existsSync('dist/server/bundle.js') && !needsNewBuild;
+  const isKept = existsSync('dist/server/main.js') && !needsNewBuild;
   process.stderr.write(`
 Akamu was ${isKept ? 'built before, and is left as it is' : 'not built'}: esbuild is not installed.
 NODE_ENV=production and --omit=dev leave it out.

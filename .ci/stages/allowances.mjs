@@ -1,7 +1,7 @@
 // Fails if the simulator has an allowance that no run needed. Takes the logs of earlier stages.
 
 import { readFileSync } from 'node:fs';
-import { ALLOWANCES } from '../../dist/sim/world/allowances.js';
+import { ALLOWANCES } from '../../sim/world/allowances.ts';
 
 const logs = process.argv.slice(2).map((file) => readFileSync(file, 'utf8'));
 for (const name of ALLOWANCES) {

@@ -6,8 +6,9 @@
 
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
+import { stripTypeScriptTypes } from 'node:module';
 import { join, relative } from 'node:path';
-import { isTestCode } from '../../tools/build/test-code.js';
+import { isTestCode } from '../../tools/build/test-code.ts';
 
 /** Minimum line coverage in percent. The benchmarks are developer tools, and have no threshold. */
 const THRESHOLDS = { core: 95, io: 85, server: 85, sim: 85 };
@@ -23,10 +24,9 @@ process.exitCode = rows.every(({ isEnough }) => isEnough) ? 0 : 1;
 /** Lines of each source file that was loaded, by path. */
 function readSummary(temporary) {
   const reports = join(temporary, 'report');
-  const include = Object.keys(THRESHOLDS).flatMap((folder) => ['--include', `${folder}/**/*.ts`]);
   const where = ['--temp-directory', temporary, '--reports-dir', reports];
-  const args = ['c8', 'report', ...where, '--reporter', 'json-summary', '--exclude-after-remap'];
-  execFileSync('npx', [...args, ...include], { stdio: ['ignore', 'inherit', 'inherit'] });
+  const args = ['c8', 'report', ...where, '--reporter', 'json-summary'];
+  execFileSync('npx', args, { stdio: ['ignore', 'inherit', 'inherit'] });
   const summary = JSON.parse(readFileSync(join(reports, 'coverage-summary.json'), 'utf8'));
   const files = Object.entries(summary).filter(([path]) => path !== 'total');
   return new Map(files.map(([path, { lines }]) => [relative('.', path), lines]));
@@ -52,10 +52,8 @@ function sourcesOf(folder) {
 function linesOf(path) {
   const known = covered.get(path);
   if (known !== undefined) return { total: known.total, covered: known.covered };
-  const emitted = readFileSync(join('dist', path.replace(/\.ts$/, '.js')), 'utf8');
-  const code = emitted
-    .split('\n')
-    .filter((line) => !/^\s*(?:\/\/|\/?\*|export \{\};|$)/.test(line));
+  const emitted = stripTypeScriptTypes(readFileSync(path, 'utf8'));
+  const code = emitted.split('\n').filter((line) => !/^\s*(?:\/\/|\/?\*|$)/.test(line));
   return { total: code.length, covered: 0 };
 }
 

@@ -10,7 +10,7 @@ import { callsThrough, type FileCall, type FileCalls, LOCAL_CALLS } from './file
 import type { Request, Response } from './volume-process.ts';
 
 // The path of the compiled module, which is next to this one.
-const PROGRAM = fileURLToPath(new URL('./volume-process.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('./volume-process.ts', import.meta.url));
 
 const CALL_MS = 5_000;
 /** A busy host may be slow to start a process, which says nothing about the volume. */

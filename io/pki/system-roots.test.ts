@@ -11,7 +11,7 @@ test('an empty system trust store is an error', () => {
   // Node.js reads the store only once in a process, and on macOS from the keychain.
   const script = `
     require('node:tls').getCACertificates = () => [];
-    import('${import.meta.resolve('./system-roots.js')}').then(({ systemRoots }) => systemRoots());`;
+    import('${import.meta.resolve('./system-roots.ts')}').then(({ systemRoots }) => systemRoots());`;
   const env = { ...process.env, SSL_CERT_FILE: file };
   const { stderr } = spawnSync(process.execPath, ['-e', script], { env, encoding: 'utf8' });
   assert.match(stderr, 'Error: no system trust store found');

@@ -14,7 +14,7 @@ import {
 import { join } from 'node:path';
 
 // The path of the compiled module, which is next to this one.
-const PRELOAD = new URL('./faulty-volume-preload.js', import.meta.url).href;
+const PRELOAD = new URL('./faulty-volume-preload.ts', import.meta.url).href;
 
 export class FaultyVolume {
   readonly directory: string;

@@ -7,7 +7,7 @@ import { tempDir } from './temp-dir.ts';
 
 const PRELUDE = `
   import { writeFileSync } from 'node:fs';
-  import { tempDir } from ${JSON.stringify(new URL('./temp-dir.js', import.meta.url))};
+  import { tempDir } from ${JSON.stringify(new URL('./temp-dir.ts', import.meta.url))};
   const directory = tempDir();
   writeFileSync(directory + '/file', '');
   console.log(directory);

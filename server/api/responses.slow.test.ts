@@ -3,13 +3,13 @@
 
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { passwordCredential } from '../../core/features/enrollment/contract.ts';
 import { hmac } from '../../io/pki/crypto/primitives.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { runAkamu } from '../../tools/rig/akamu-command.ts';
+import { ENTRY_POINT } from '../../tools/rig/akamu-process.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
 import { ServerProcess } from '../../tools/rig/server-process.ts';
 import { until } from '../../tools/rig/until.ts';
@@ -30,7 +30,6 @@ import { configOf, type Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
 import { ApiClient, Coverage, DOCUMENT, type Loose, violations } from './testing/api-client.ts';
 
-const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 const FAILING = 'failing.example.com';
 const validate: Validator['validate'] = async ({ identifier }) => {
   if (identifier.value !== FAILING) return { ok: true };
@@ -349,7 +348,7 @@ listen_addr = "127.0.0.1:${port}"
   const server = await ServerProcess.start({
     name: 'akamu',
     command: process.execPath,
-    args: [PROGRAM, 'serve', '--config', file],
+    args: [ENTRY_POINT, 'serve', '--config', file],
     cwd: directory,
     logFile: join(directory, 'log'),
     readyUrl: `${url}/readyz`,

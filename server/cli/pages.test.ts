@@ -12,7 +12,7 @@ import { collectWarnings } from '../config/warnings.ts';
 import { readConfig } from '../testing/config.ts';
 import { parseCommandLine } from './command-line.ts';
 
-const ROOT = new URL('../../../', import.meta.url);
+const ROOT = new URL('../../', import.meta.url);
 const DOCS = readdirSync(new URL('docs', ROOT), { recursive: true, encoding: 'utf8' }).filter(
   (name) => name.endsWith('.md'),
 );

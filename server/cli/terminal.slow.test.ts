@@ -3,12 +3,11 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../core/testing/skip.ts';
+import { ENTRY_POINT } from '../../tools/rig/akamu-process.ts';
 
-const MAIN = fileURLToPath(new URL('../main.js', import.meta.url));
 /** Runs a shell on a terminal, types text before or after a prompt, and prints the output. */
 const TERMINAL = `
 import os, pty, sys
@@ -46,7 +45,7 @@ function typed(program: string, first: string, text: string): string {
   return stdout.replaceAll('\r', '');
 }
 
-const init = (file: string): string => `"${process.execPath}" "${MAIN}" init -c ${file}`;
+const init = (file: string): string => `"${process.execPath}" "${ENTRY_POINT}" init -c ${file}`;
 const REST = 'read rest; echo "the shell has: $rest"';
 const ANSWERS = 'no\rca.corp.example\r443\rHouse Ä CB\x7fA\rnone\rnone\rnone\r30\rakamu serve\r';
 
@@ -73,7 +72,7 @@ if (HAS_PYTHON) {
   });
 
   test('a secret is not echoed, and can be corrected', () => {
-    const module = JSON.stringify(new URL('terminal.js', import.meta.url).href);
+    const module = JSON.stringify(new URL('terminal.ts', import.meta.url).href);
     const script = `import(${module}).then(async ({ terminal }) => {
       const answer = await terminal()("Passphrase: ", { isSecret: true });
       console.log(answer.toUpperCase());

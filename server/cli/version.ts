@@ -4,5 +4,5 @@ import { fileURLToPath } from 'node:url';
 import { packageVersion } from '../../io/package-version.ts';
 
 export function programVersion(): string {
-  return packageVersion(fileURLToPath(new URL('../../../', import.meta.url)));
+  return packageVersion(fileURLToPath(new URL('../../', import.meta.url)));
 }

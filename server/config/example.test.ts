@@ -29,7 +29,7 @@ function leaves(table: SettingTable, path: readonly string[] = []): readonly Nam
 }
 
 test('akamu.example.toml matches the schema', () => {
-  const file = new URL('../../../akamu.example.toml', import.meta.url);
+  const file = new URL('../../akamu.example.toml', import.meta.url);
   assert.fixture(readFileSync(file, 'utf8'), EXAMPLE);
 });
 

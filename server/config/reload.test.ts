@@ -82,7 +82,7 @@ test('a CA with profiles does not open up when the file drops it or makes it the
 });
 
 test("a reload takes a setting from the file, or keeps its value, as the manual's index says", () => {
-  const manual = new URL('../../../docs/reference/configuration.md', import.meta.url);
+  const manual = new URL('../../docs/reference/configuration.md', import.meta.url);
   const index = readFileSync(manual, 'utf8').split(/<!-- .*settings.* -->/)[1]!;
   const rows = [...index.matchAll(/^\| (?:top level|`\[+(.+?)\]+`) \|(.*)\|(.*)\|$/gm)];
   assert.ok(rows.length > 20, 'the index must be found');

@@ -42,8 +42,8 @@ export type Site = Pick<Viewer, 'caName' | 'baseUrl' | 'routes'> & {
 export function openConsole(site: () => Site): Console {
   const files = new Map<string, WebResponse>([
     ['/console.css', file('text/css', CONSOLE_STYLE)],
-    ['/main.js', script('main.js')],
-    ['/batch.js', script('batch.js')],
+    ['/main.js', script(new URL('../../dist/server/console-script-main.js', import.meta.url))],
+    ['/batch.js', script(new URL('../../dist/server/console-script-batch.js', import.meta.url))],
     ['/console.svg', file('image/svg+xml', iconOf(LOGO))],
   ]);
   return (fullPath, message, openApi, ssoUrl) => {
@@ -157,11 +157,8 @@ export function document(status: number, page: Html): WebResponse {
   return { status, headers, body: page.markup, route: 'admin' };
 }
 
-function script(name: string): WebResponse {
-  return file(
-    'text/javascript',
-    readFileSync(new URL(`./script/${name}`, import.meta.url), 'utf8'),
-  );
+function script(bundle: URL): WebResponse {
+  return file('text/javascript', readFileSync(bundle, 'utf8'));
 }
 
 function file(type: string, body: string): WebResponse {

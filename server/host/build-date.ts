@@ -3,7 +3,6 @@
 // Never here: other nodes' clocks (core/gossip/clocks/expiry-clock.ts).
 
 import { statSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { formatDate } from '../../io/printable.ts';
 
 /** A lower bound on the build date, since npm packages lose their file timestamps. */
@@ -13,7 +12,7 @@ const SLACK_MS = 86_400_000;
 
 /** Why no CA certificate should be created now; undefined if the clock is plausible. */
 export function implausibleClockError(nowMs: number): string | undefined {
-  const builtMs = Math.max(WRITTEN_MS, statSync(fileURLToPath(import.meta.url)).mtimeMs);
+  const builtMs = Math.max(WRITTEN_MS, statSync(import.meta.filename).mtimeMs);
   if (nowMs >= builtMs - SLACK_MS) return undefined;
   const [now, built] = [nowMs, builtMs].map(formatDate);
   return `the system clock says ${now}, but Akamu was built on ${built}`;

@@ -2,10 +2,9 @@
 // Invariant: only a user who can replace the program can write its cache, because Node.js runs what
 // it finds there. So the cache is inside the installation, and only the owner uses it.
 
-// This file runs unbundled, where an `import` would load all of a module's lazy parts.
-const { lstatSync, mkdirSync, statSync } = process.getBuiltinModule('node:fs');
-const { join } = process.getBuiltinModule('node:path');
-const { enableCompileCache } = process.getBuiltinModule('node:module');
+import { lstatSync, mkdirSync, statSync } from 'node:fs';
+import { enableCompileCache } from 'node:module';
+import { join } from 'node:path';
 
 export function useCompileCache(programDirectory: string): void {
   if ('NODE_DISABLE_COMPILE_CACHE' in process.env) return;

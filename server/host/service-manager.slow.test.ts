@@ -3,15 +3,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { ENTRY_POINT } from '../../tools/rig/akamu-process.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import { createCasIn } from '../cli/testing/node-directory.ts';
 
-const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 const CONFIG = `listen_addr = "127.0.0.1:0"\nbase_url = "http://localhost"
 [tls]\nenabled = false\n[admin]\nlisten_addr = "127.0.0.1:0"\n`;
 
@@ -36,7 +35,7 @@ function start(
 ): { child: ChildProcess; log: () => string; exit: Promise<unknown> } {
   writeFileSync(join(directory, 'akamu.toml'), config);
   createCasIn(directory);
-  const child = spawn(process.execPath, [PROGRAM, 'serve'], {
+  const child = spawn(process.execPath, [ENTRY_POINT, 'serve'], {
     cwd: directory,
     stdio: ['ignore', 'ignore', 'pipe'],
     env: { ...process.env, ...environment },

@@ -201,7 +201,7 @@ for (const [kind, { protocols, prefix, caParameter, modes }] of Object.entries(D
   });
 
   test(`${kind}: the environment cannot turn verification off`, async () => {
-    const script = `const { openSnapshot } = await import('${import.meta.resolve('./store.js')}');
+    const script = `const { openSnapshot } = await import('${import.meta.resolve('./store.ts')}');
       await openSnapshot({ url: process.argv[1], password: 'hunter2' });`;
     const env = { ...process.env, PGSSLMODE: 'disable', NODE_TLS_REJECT_UNAUTHORIZED: '0' };
     const listener = await Listener.start(protocols.at(-1)!);
@@ -257,7 +257,7 @@ const VERIFYING = [
 ] as const;
 
 test('without a CA in the URL, both databases trust NODE_EXTRA_CA_CERTS', async () => {
-  const script = `const { openSnapshot } = await import('${import.meta.resolve('./store.js')}');
+  const script = `const { openSnapshot } = await import('${import.meta.resolve('./store.ts')}');
     await openSnapshot({ url: process.argv[1], password: 'hunter2' });`;
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: FILE_CA.file };
   for (const [protocol, urlAt] of VERIFYING) {

@@ -389,7 +389,7 @@ test('only a connection from this host gets what is reserved for it, whatever th
 });
 
 test('the tests above cover every file that reads the address of a client', () => {
-  const root = fileURLToPath(new URL('../../..', import.meta.url));
+  const root = fileURLToPath(new URL('../..', import.meta.url));
   const reads =
     /remoteAddress|(client|connection)Address\(|describe(Sender|Caller)\(|['"]x-(forw|real)/i;
   const files = ['io', 'server']

@@ -7,16 +7,14 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { suite, test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { chooseDriver, connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { ENTRY_POINT } from '../../tools/rig/akamu-process.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import { createCasIn } from '../cli/testing/node-directory.ts';
-
-const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 
 // Node.js warns on stderr if both are set, and the test runner sets one of them.
 delete process.env['FORCE_COLOR'];
@@ -37,7 +35,7 @@ function launch(
   through: readonly string[] = [],
 ): { readonly child: ChildProcess; readonly log: () => string } {
   const stdio = ['ignore', 'ignore', 'pipe'] as const;
-  const [program = '', ...args] = [...through, process.execPath, PROGRAM, 'serve'];
+  const [program = '', ...args] = [...through, process.execPath, ENTRY_POINT, 'serve'];
   const child = spawn(program, args, { cwd, stdio: [...stdio] });
   let text = '';
   child.stderr!.on('data', (chunk: Buffer) => {
@@ -119,7 +117,7 @@ test('a node reports its SQLite driver in the log and in the admin API', async (
     const [, driver, version, reasons = '""'] = line.exec(log()) ?? [];
     assert.equal([driver, JSON.parse(reasons)], [name, skipped.join('; ')], log());
 
-    const create = [PROGRAM, 'operator', 'create', 'jane', '--role', 'administrator'];
+    const create = [ENTRY_POINT, 'operator', 'create', 'jane', '--role', 'administrator'];
     const created = spawnSync(process.execPath, create, { cwd: dirname(file), encoding: 'utf8' });
     assert.is(created.status, 0, created.stderr);
     const headers = { authorization: `Bearer ${/akamu_\S+/.exec(created.stdout)?.[0]}` };
@@ -207,7 +205,7 @@ test('a missing CA is not recreated', async () => {
     assert.is(await stopped, 0);
     const ca = join(dirname(file), 'data/ca');
     rmSync(ca, { recursive: true });
-    const again = spawnSync(process.execPath, [PROGRAM, 'serve'], { cwd: dirname(file) });
+    const again = spawnSync(process.execPath, [ENTRY_POINT, 'serve'], { cwd: dirname(file) });
     assert.is(again.status, 1);
     const output = again.stderr.toString();
     assert.match(
@@ -306,7 +304,7 @@ running('a node without [gossip] logs that it is standalone, and has no keys', (
 running(
   'a second server in the same directory says what it is waiting for, and exits',
   ({ file }) => {
-    const second = spawnSync(process.execPath, [PROGRAM, 'serve'], { cwd: dirname(file) });
+    const second = spawnSync(process.execPath, [ENTRY_POINT, 'serve'], { cwd: dirname(file) });
     assert.is(second.status, 1);
     const [, waiting, end] = second.stderr.toString().trim().split('\n');
     assert.match(

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageVersion } from '../../io/package-version.ts';
 
-export const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+export const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const GIT_TIMEOUT_MS = 10_000;
 
 /** `commit 1a2b3c4d`, `commit 1a2b3c4d-dirty`, or `version 1.2.3+1a2b3c4` outside a git checkout. */

@@ -3,6 +3,7 @@
 
 import { BUGS } from '../bugs.ts';
 import type { Plan } from '../plan/plan.ts';
+import { embedJson, embedScript } from '../trace/html.ts';
 import { STYLE } from './style.ts';
 
 /** What the page's script needs from the command line. */
@@ -12,31 +13,24 @@ export interface PageData {
   readonly called: string;
 }
 
-/** JavaScript modules: an import map, and the name of the one to run. */
-export interface Bundle {
-  readonly imports: { readonly [name: string]: string };
-  readonly entry: string;
-}
-
 const SPEEDS = [0.1, 0.25, 0.5, 1, 2, 5, 20];
 
-export function renderPage(data: PageData, { imports, entry }: Bundle): string {
+export function renderPage(data: PageData, script: string): string {
   return `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src 'unsafe-inline' data:; style-src 'unsafe-inline'">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'">
 <title>Akamu playground</title>
 <style>${STYLE}</style>
 </head>
 <body>
 ${BODY}
-<script type="application/json" id="data">${embed(data)}</script>
+<script type="application/json" id="data">${embedJson(data)}</script>
 <script>${START_CHECK}</script>
-<script type="importmap">${embed({ imports })}</script>
-<script type="module">import ${embed(entry)};</script>
+<script type="module">${embedScript(script)}</script>
 </body>
 </html>
 `;
@@ -90,8 +84,3 @@ const BODY = `<header>
     <button id="resume">Keep playing</button>
   </form>
 </dialog>`;
-
-/** JSON for a script element, where `<` could start a closing tag. */
-function embed(value: unknown): string {
-  return JSON.stringify(value).replaceAll('<', '\\u003c');
-}

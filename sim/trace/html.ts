@@ -21,7 +21,7 @@ ${PAGE_STYLE}</style>
 <body>
 ${BODY}
 <script type="application/json" id="diagram">${embedJson(diagram)}</script>
-<script>
+<script type="module">
 ${embedScript(script)}</script>
 </body>
 </html>
@@ -61,14 +61,14 @@ const BODY = `<header>
 </main>`;
 
 /** Escapes JSON for a script element, where `<` could start a closing tag. */
-function embedJson(diagram: Diagram): string {
+export function embedJson(diagram: Diagram): string {
   return JSON.stringify(diagram)
     .replaceAll('<', '\\u003c')
     .replaceAll('\u2028', '\\u2028')
     .replaceAll('\u2029', '\\u2029');
 }
 
-function embedScript(script: string): string {
+export function embedScript(script: string): string {
   return script.replaceAll('</script', '<\\/script').replaceAll('<!--', '<\\!--');
 }
 

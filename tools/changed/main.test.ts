@@ -9,7 +9,7 @@ import { skipIf } from '../../core/testing/skip.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { NO_GIT } from '../rig/requirements.ts';
 
-const MAIN = join(import.meta.dirname, 'main.js');
+const MAIN = join(import.meta.dirname, 'main.ts');
 const gitTest = skipIf(test, NO_GIT);
 
 function createRepository() {

@@ -11,9 +11,9 @@ const SOURCES = new Map(
     'core/node.slow.test.ts': `import './node.ts'; import './deleted.ts';`,
     'io/vectors.slow.test.ts': `new URL('../../io/testdata/', import.meta.url)`,
     'server/main.ts': `await import('../core/node.ts'); print('see docs/guide/backup.md');`,
-    'server/main.slow.test.ts': `spawn(new URL('./main.js', import.meta.url))`,
-    'sim/viewer/zoom.ts': '',
-    'sim/page.slow.test.ts': `read(\`./viewer/\${name}.js\`); read('docs/guide/start.md');`,
+    'server/main.slow.test.ts': `spawn(new URL('./main.ts', import.meta.url))`,
+    'sim/viewer/main.ts': `import './zoom.ts';`,
+    'sim/page.slow.test.ts': `read('../dist/sim/viewer-main.js'); read('docs/guide/start.md');`,
   }),
 );
 const touchedBy = (...changed: string[]) => touchedSlowTests(changed, SOURCES);
@@ -35,7 +35,7 @@ test('a data file touches the tests that name its folder', () => {
 });
 
 test('the dependencies, the build and the runner touch every slow test', () => {
-  for (const file of ['package-lock.json', 'tools/build/compile.js', 'tools/tests/worker.ts']) {
+  for (const file of ['package-lock.json', 'tools/build/bundle.ts', 'tools/tests/worker.ts']) {
     assert.is(touchedBy(file).length, 4, file);
   }
 });

@@ -2,7 +2,8 @@
 // Invariant: in doubt, a test is selected.
 
 import { dirname, join } from 'node:path';
-import { isTestCode } from '../build/test-code.js';
+import { BROWSER, bundleOf, SERVER, SIMULATOR } from '../build/entry-points.ts';
+import { isTestCode } from '../build/test-code.ts';
 
 /** Every test is built and run by these. */
 const TOOLCHAIN = /^(?:package(?:-lock)?\.json$|tools\/build|tools\/tests\/(?!times|.*\.test\.))/;
@@ -11,9 +12,9 @@ const REPOSITORY_TESTS = 'tools/repo/';
 
 const TYPE_IMPORT = /^(?:import|export) type \{[^}]*\} from '[^']*';/gm;
 /** An import, or the program of a thread or a child process. */
-const MODULE = /'([\w./-]+)\.[jt]s'/g;
-/** The fixed start of a computed path, which stands for every module in that folder. */
-const FOLDER = /`(\.[\w./-]*\/)\$\{/g;
+const MODULE = /'([\w./-]+\.ts)'/g;
+/** A bundle is used through its path in dist/. */
+const BUNDLED = [...BROWSER, ...SERVER, ...SIMULATOR];
 
 /** `sources` has the text of every TypeScript file, by its path. */
 export function touchedSlowTests(
@@ -33,15 +34,12 @@ export function touchedSlowTests(
 }
 
 function usersByModule(sources: ReadonlyMap<string, string>): ReadonlyMap<string, Set<string>> {
-  const paths = [...sources.keys()];
   const users = new Map<string, Set<string>>();
   for (const [user, text] of sources) {
     const code = text.replace(TYPE_IMPORT, '');
-    const named = (pattern: RegExp): string[] =>
-      [...code.matchAll(pattern)].map(([, name = '']) => join(dirname(user), name));
     const modules = [
-      ...named(MODULE).map((name) => `${name}.ts`),
-      ...named(FOLDER).flatMap((folder) => paths.filter((path) => path.startsWith(folder))),
+      ...code.matchAll(MODULE).map(([, name = '']) => join(dirname(user), name)),
+      ...BUNDLED.filter((entry) => code.includes(bundleOf(entry))),
     ];
     for (const module of modules) users.getOrInsert(module, new Set()).add(user);
   }

@@ -17,7 +17,7 @@ import { tempDir } from '../../io/testing/temp-dir.ts';
 import { NO_CERTBOT, NO_OPENSSL, NO_PS } from '../rig/requirements.ts';
 import { until } from '../rig/until.ts';
 
-const MAIN = fileURLToPath(new URL('./main.js', import.meta.url));
+const MAIN = fileURLToPath(new URL('./main.ts', import.meta.url));
 /** Only catches a hang. */
 const LIMIT_MS = 120_000;
 const CTRL_C = '\x03';

@@ -42,7 +42,7 @@ export interface Options {
   readonly isVerbose: boolean;
 }
 
-const KEPT = fileURLToPath(new URL('../../../tools/drill/sequences', import.meta.url));
+const KEPT = fileURLToPath(new URL('./sequences', import.meta.url));
 const MAX_SEED = 2 ** 30;
 const TEXT = { type: 'string' } as const;
 const OPTIONS = {

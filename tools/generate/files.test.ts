@@ -10,7 +10,7 @@ import { readConfig } from '../../server/testing/config.ts';
 import { generatedFiles } from './files.ts';
 
 const read = (name: string): string => {
-  return readFileSync(new URL(`../../../deploy/${name}`, import.meta.url), 'utf8');
+  return readFileSync(new URL(`../../deploy/${name}`, import.meta.url), 'utf8');
 };
 
 test('generated files are up to date; npm run generate rewrites them', () => {

@@ -5,7 +5,7 @@ import { alertsYaml } from './alerts.ts';
 import { dashboardJson } from './dashboard.ts';
 import { REFERENCE, withTables } from './reference.ts';
 
-const fromRoot = (path: string): URL => new URL(`../../../${path}`, import.meta.url);
+const fromRoot = (path: string): URL => new URL(`../../${path}`, import.meta.url);
 
 /** Each file with the content that it should have. */
 export function generatedFiles(): readonly (readonly [URL, string])[] {

@@ -23,7 +23,7 @@ interface Panel {
 }
 type Samples = Readonly<Record<string, number>>;
 
-const RULE_TESTS = fileURLToPath(new URL('../../../deploy/alerts.test.yaml', import.meta.url));
+const RULE_TESTS = fileURLToPath(new URL('../../deploy/alerts.test.yaml', import.meta.url));
 const PANELS: readonly Panel[] = JSON.parse(dashboardJson()).panels;
 const HAS_PROMTOOL = spawnSync('promtool', ['--version']).status === 0;
 /** What Prometheus adds to each series. */

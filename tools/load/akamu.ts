@@ -19,7 +19,7 @@ interface PlanOptions {
 }
 
 const STORE_READS = 'akamu_store_reads_total';
-const manifest = fileURLToPath(new URL('../../../package.json', import.meta.url));
+const manifest = fileURLToPath(new URL('../../package.json', import.meta.url));
 
 /** A plan for `akamu`, over HTTPS or plain HTTP. */
 export function planAkamu(testbed: Testbed, { rounds, isTls }: PlanOptions): TargetPlan {

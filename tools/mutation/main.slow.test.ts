@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
-const MAIN = fileURLToPath(new URL('./main.js', import.meta.url));
+const MAIN = fileURLToPath(new URL('./main.ts', import.meta.url));
 
 function mutate(...args: string[]) {
   return spawnSync(process.execPath, [MAIN, '--jobs', '1', ...args], { encoding: 'utf8' });

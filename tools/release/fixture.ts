@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Release } from '../rig/releases.ts';
 
-const TESTDATA = fileURLToPath(new URL('../../../tools/release/testdata', import.meta.url));
+const TESTDATA = fileURLToPath(new URL('./testdata', import.meta.url));
 
 export const EXAMPLE_CONFIG = 'akamu.example.toml';
 

@@ -7,15 +7,16 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { packageVersion } from '../../io/package-version.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { BROWSER, SERVER, SIMULATOR } from '../build/entry-points.ts';
 import { ROOT } from './testing/sources.ts';
 
 const MANIFEST = JSON.parse(fs.readFileSync(join(ROOT, 'package.json'), 'utf8'));
 const SCRIPTS: Record<string, string> = MANIFEST.scripts;
 const PROGRAM = {
+  ...Object.fromEntries([...SERVER, ...SIMULATOR, ...BROWSER].map((entry) => [entry, ''])),
   'package.json': manifest(),
   'core/word.ts': `export const word: string = 'one';`,
   'server/program.ts': `import { word } from '../core/word.ts'; console.log(word);`,
-  'sim/cli/main.ts': '',
 };
 
 function manifest(changes: object = {}): string {
@@ -87,79 +88,67 @@ test('a syntax error or a missing module fails every build, and keeps the last g
 test('a Node.js that is too old keeps the earlier build', () => {
   const checkout = new Checkout().build();
   checkout.write({ 'package.json': manifest({ engines: { node: '>=999' } }), 'core/word.ts': '' });
-  const { status, stderr } = checkout.run('node tools/build.js --clean');
+  const { status, stderr } = checkout.run('node tools/build.js');
   assert.is(status, 1);
   assert.match(stderr, 'needs Node.js 999 or later');
   assert.is(checkout.output('node dist/server/program.js'), 'one');
 });
 
-test('a renamed or deleted source leaves nothing stale, and other files in dist/ stay', () => {
-  const checkout = new Checkout({
-    'core/old/deep/a.ts': '',
-    'core/older.ts': `export const word: string = 'two';`,
-  }).build();
-  checkout.write({ 'dist/core/notes.txt': '', 'dist/core/word.d.ts': '' });
-  fs.rmSync(checkout.path('core/old'), { recursive: true });
+test('a build follows a renamed source, deletes stale code, and keeps other files in dist/', () => {
+  const checkout = new Checkout({ 'core/older.ts': `export const word: string = 'two';` }).build();
+  checkout.write({ 'dist/core/notes.txt': '', 'dist/core/word.js': '' });
   // This file has the same size as the one that it replaces, and is older than the build.
   fs.renameSync(checkout.path('core/older.ts'), checkout.path('core/word.ts'));
-  assert.equal(checkout.build().list('dist/core'), ['notes.txt', 'word.js', 'word.js.map']);
+  assert.equal(checkout.build().list('dist/core'), ['notes.txt']);
   assert.is(checkout.output('node dist/server/program.js'), 'two');
-  assert.is(checkout.output('node dist/server/bundle.js'), 'two');
 });
 
 test('a build restores missing or overwritten output, and leaves current output alone', () => {
   const checkout = new Checkout().build();
-  const bundle = checkout.path('dist/server/bundle.js');
-  fs.utimesSync(bundle, 1, 1);
-  fs.rmSync(checkout.path('dist/core'), { recursive: true });
-  checkout.write({ 'core/word.test.ts': '', 'dist/server/program.js': '' });
+  const command = checkout.path('dist/server/main.js');
+  fs.utimesSync(command, 1, 1);
+  fs.rmSync(checkout.path('dist/sim'), { recursive: true });
+  checkout.write({ 'dist/server/program.js': '' });
   assert.is(checkout.build().output('node dist/server/program.js'), 'one');
-  assert.is(fs.statSync(bundle).mtimeMs, 1000);
+  assert.ok(checkout.list('dist/sim').includes('cli-main.js'));
+  assert.is(fs.statSync(command).mtimeMs, 1000);
 });
 
-test("the simulator's bundle follows its sources, and its modules keep their own URLs", () => {
-  const checkout = new Checkout().build();
-  checkout.write({
-    'sim/cli/main.ts': `import { word } from '../../core/word.ts'; console.log(word, import.meta.url);`,
-  });
-  assert.match(checkout.output(SCRIPTS['sim']!), /^one file:.*\/dist\/sim\/cli\/main\.js$/);
-  checkout.write({ 'core/word.ts': `export const word = 'two';` });
-  assert.match(checkout.output(SCRIPTS['sim']!), /^two /);
-});
-
-test('every form of import names the compiled file, and stack traces name the source', () => {
+test('a bundle finds files and other bundles where its sources do, and stack traces name them', () => {
   const checkout = new Checkout({
-    'sim/main.ts': `\uFEFF#!/usr/bin/env node
-      import '../core/word.ts';
-      import {
-        word,
-      } from '../core/word.ts';
-      export * from '../core/word.ts';
-      export const text = 'copied from "./word.ts"';
-      console.log(word, (await import('../core/word.ts')).word, text, new Error().stack);`,
-  }).build();
-  const output = checkout.output('node --enable-source-maps dist/sim/main.js');
-  assert.match(output, 'one one copied from "./word.ts"');
-  assert.match(output, `${fs.realpathSync(checkout.path('sim/main.ts'))}:8:`);
+    'server/main.ts': `await import('./program.ts');`,
+    'server/program.ts': `import '../io/store/sql/start.ts'; console.log(new Error().stack);`,
+    'io/store/sql/start.ts': `import { readFileSync } from 'node:fs';
+      import { Worker } from 'node:worker_threads';
+      console.log(readFileSync(new URL('../../../LICENSE', import.meta.url), 'utf8'));
+      new Worker(new URL('./sqlite-worker.ts', import.meta.url));`,
+    'io/store/sql/sqlite-worker.ts': `console.log('in a thread');`,
+    LICENSE: 'the license',
+  });
+  const expected = /^the license\n.*\/server\/program\.ts:1:.*in a thread$/s;
+  assert.match(checkout.output('node server/main.ts'), expected);
+  checkout.build();
+  for (const folder of ['io', 'server']) fs.rmSync(checkout.path(folder), { recursive: true });
+  assert.match(checkout.output('node --enable-source-maps dist/server/main.js'), expected);
 });
 
-test('--no-tests leaves out the tests and their fixtures', () => {
-  const checkout = new Checkout({ 'core/word.test.ts': '', 'core/testing/words.ts': '' });
-  checkout.output(`${SCRIPTS['build']} --no-tests`);
-  assert.equal(checkout.list('dist/core'), ['word.js', 'word.js.map']);
+test("a thread's module that is not an entry point fails the build", () => {
+  const checkout = new Checkout({ 'server/program.ts': `new URL('./new.ts', import.meta.url);` });
+  const { status, stderr } = checkout.run(SCRIPTS['build']!);
+  assert.is(status, 1);
+  assert.match(stderr, 'add server/new.ts to tools/build/entry-points.ts');
 });
 
-test('installing a checkout builds it from scratch', () => {
-  const checkout = new Checkout({ 'dist/core/notes.txt': '' });
+test('installing a checkout builds it', () => {
+  const checkout = new Checkout();
   checkout.output(SCRIPTS['prepare']!);
-  assert.equal(checkout.list('dist/core'), ['word.js', 'word.js.map']);
-  assert.is(checkout.output('node dist/server/bundle.js'), 'one');
+  assert.is(checkout.output('node dist/server/program.js'), 'one');
 });
 
 test('without esbuild, an earlier build is kept for running but is not packed', () => {
-  const checkout = new Checkout({ 'dist/server/bundle.js': '' });
+  const checkout = new Checkout({ 'dist/server/main.js': '' });
   fs.unlinkSync(checkout.path('node_modules'));
-  assert.equal(checkout.build().list('dist/server'), ['bundle.js']);
+  assert.equal(checkout.build().list('dist/server'), ['main.js']);
   for (const { status, stderr } of [
     checkout.run(SCRIPTS['prepare']!, { npm_command: 'pack' }),
     checkout.run(SCRIPTS['build']!, { npm_lifecycle_event: 'build' }),
@@ -191,13 +180,6 @@ test("npm start's server replaces the shell, and so gets the signals that npm pa
   const checkout = new Checkout({ 'server/main.ts': 'console.log(process.pid);' });
   const { pid, stdout } = checkout.run(SCRIPTS['start']!);
   assert.is(Number(stdout), pid);
-});
-
-test('package.json has no patterns for dist/, which would make packing slow with npm 12', () => {
-  assert.equal(
-    MANIFEST.files.filter((entry: string) => /dist.*\*/.test(entry)),
-    [],
-  );
 });
 
 test('installing a package keeps its compiled files, and npm run clean deletes them', () => {

@@ -21,7 +21,7 @@ const TIMES_OUT = `echo 'FAILED: too slow'; ${concluding({ passed: 2, failed: 1,
 
 /** A shell command that ends as a test program does. */
 function concluding(counts: Counts): string {
-  const module = import.meta.resolve('../rig/verdict.js');
+  const module = import.meta.resolve('../rig/verdict.ts');
   return `node -e 'import("${module}").then((m) => m.conclude(${JSON.stringify(counts)}))'`;
 }
 

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { compiledPath } from '../tests/files.ts';
 import { SEED } from './testing/growth.ts';
 import type { Report } from './testing/measure-parsers.ts';
 import { ROOT, SHIPPED } from './testing/sources.ts';
@@ -19,7 +18,7 @@ const PARSER =
 let report: Report;
 
 test.before(async () => {
-  const program = new URL('./testing/measure-parsers.js', import.meta.url);
+  const program = new URL('./testing/measure-parsers.ts', import.meta.url);
   // The optimizing compilers run in the background, and lose the counts of calls that they inline.
   const child = fork(program, [String(SEED)], { execArgv: ['--no-opt', '--no-maglev'] });
   child.once('message', (message: Report) => (report = message));
@@ -42,7 +41,7 @@ test('every parser does linear work', () => {
 test('every exported parser is reached by a sample in text-parsers.ts or binary-parsers.ts', () => {
   const exported = SHIPPED.filter(({ path }) => /^(?:core|io|server)\//.test(path)).flatMap(
     ({ path, text }) => {
-      const url = pathToFileURL(join(ROOT, compiledPath(path)));
+      const url = pathToFileURL(join(ROOT, path));
       return [...text.matchAll(PARSER)].map(([, name]) => `${url}#${name}`);
     },
   );

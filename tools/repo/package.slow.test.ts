@@ -7,10 +7,11 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { BROWSER, bundleOf, SERVER, SIMULATOR } from '../build/entry-points.ts';
+import { isTestCode } from '../build/test-code.ts';
 
-const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
-const PROGRAM = /^dist\/(?:core|io|server|sim)\/.+\.js$/;
-const ONLY_FOR_TESTS = /\.(?:test|contract)\.js$|\/testing\//;
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const PROGRAM = /^dist\/.+\.js$/;
 const IMPORT = /^(?:import|export)\b[^;]*?\bfrom "([^"]+)"|\bimport\("([^"]+)"\)/gm;
 
 const paths = packedPaths();
@@ -30,17 +31,15 @@ test('a package has the compiled program, the docs, the deployment files and the
     'package.json',
   ]);
   assert.ok(paths.includes('docs/guide/install.md'), 'the page that the unit refers to');
-  assert.ok(program.includes('dist/server/main.js'), 'the command');
-  assert.ok(program.includes('dist/server/bundle.js'), 'the bundle that it runs');
-  assert.ok(program.includes('dist/server/console/script/main.js'), 'the web console');
-  assert.ok(program.includes('dist/server/host/build-date.js'), 'the file that dates the build');
-  assert.ok(program.includes('dist/sim/cli/main.js'), 'the simulator');
+  for (const entry of [...SERVER, ...SIMULATOR, ...BROWSER]) {
+    assert.ok(program.includes(bundleOf(entry)), entry);
+  }
 });
 
 test('a package has every file that its docs link to, except source code', () => {
   const pages = paths.filter((path) => path.endsWith('.md'));
   const targets = pages.flatMap((page) => {
-    const links = readFileSync(join(ROOT, page), 'utf8').matchAll(/\]\(([^)#:\s]+)[)#]/g);
+    const links = read(page).matchAll(/\]\(([^)#:\s]+)[)#]/g);
     return [...links].map(([, link]) => join(page, '..', link!));
   });
   assert.ok(targets.includes('deploy/alerts.yaml'), 'the links were found');
@@ -52,11 +51,11 @@ test('a package has every file that its docs link to, except source code', () =>
   );
 });
 
-test('a package has no tests, none of their tools, and no hidden code', () => {
-  assert.equal(
-    paths.filter((path) => ONLY_FOR_TESTS.test(path) || path.includes('/.')),
-    [],
-  );
+test('a package has no test code, and no hidden files', () => {
+  // esbuild puts each module's path in a comment.
+  const modules = program.flatMap((path) => read(path).match(/^\/\/ \S+\.ts$/gm) ?? []);
+  assert.ok(modules.includes('// server/program.ts'));
+  assert.equal([...modules.filter(isTestCode), ...paths.filter((path) => path.includes('/.'))], []);
 });
 
 test('whatever the packed program imports is in the package or in its dependencies', () => {
@@ -81,7 +80,7 @@ test('a package bundles every dependency', () => {
 });
 
 test('the lock file tells npm not to compile better-sqlite3', () => {
-  const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
+  const { packages } = JSON.parse(read('package-lock.json'));
   assert.is(
     packages['node_modules/better-sqlite3'].gypfile,
     false,
@@ -94,7 +93,7 @@ test('the lock file tells npm not to compile better-sqlite3', () => {
 
 /**
  * Packs a copy of the checkout, with extra files that must not ship. The copy has no scripts: some
- * npm versions ignore --ignore-scripts here, and `prepare` would recompile while other tests run.
+ * npm versions ignore --ignore-scripts here, and `prepare` would build while other tests run.
  */
 function packedPaths(): readonly string[] {
   const folder = tempDir();
@@ -114,8 +113,8 @@ function packedPaths(): readonly string[] {
     'prod.toml',
     'key.pem',
     'dist/akamu.db',
-    'dist/core/notes.txt',
-    'dist/core/.#old.js',
+    'dist/server/notes.txt',
+    'dist/server/.#old.js',
   ]) {
     writeFileSync(join(folder, name), 'secret');
   }
@@ -127,15 +126,18 @@ function packedPaths(): readonly string[] {
 }
 
 function importsOf(path: string): readonly string[] {
-  const text = readFileSync(join(ROOT, path), 'utf8');
-  return [...text.matchAll(IMPORT)].map(([, from, lazy]) => (from ?? lazy)!);
+  return [...read(path).matchAll(IMPORT)].map(([, from, lazy]) => (from ?? lazy)!);
+}
+
+function read(path: string): string {
+  return readFileSync(join(ROOT, path), 'utf8');
 }
 
 function readManifest(): Record<
   'dependencies' | 'optionalDependencies' | 'bundleDependencies',
   object
 > {
-  return JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+  return JSON.parse(read('package.json'));
 }
 
 test.run();

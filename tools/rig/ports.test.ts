@@ -7,7 +7,7 @@ test('another process gets none of our ports, although nothing listens on them',
   const ours = await freeStablePorts(500);
   const script = `const { freeStablePorts } = await import(process.argv[1]);
     console.log(JSON.stringify(await freeStablePorts(500)));`;
-  const args = ['--input-type=module', '-e', script, import.meta.resolve('./ports.js')];
+  const args = ['--input-type=module', '-e', script, import.meta.resolve('./ports.ts')];
   const theirs = JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
   assert.is(new Set([...ours, ...theirs]).size, 1000);
 });

@@ -10,7 +10,7 @@ import { PREVIOUS_RELEASE, type Release } from './releases.ts';
 /** A release, or the path of an archive with the `dist` and `package.json` of any build. */
 export type ReleaseSource = Release | string;
 
-const CHECKOUT = new URL('../../../', import.meta.url);
+const CHECKOUT = new URL('../../', import.meta.url);
 
 /** Reads the value of `--from`. Throws unless it names a file or the previous release. */
 export function releaseSource(name: string): ReleaseSource {

@@ -14,7 +14,7 @@ test('a version is not read as a decimal number', () => {
 });
 
 test('the releases are listed oldest first, and this build is newer than all of them', () => {
-  const manifest = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8');
+  const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
   const current: string = JSON.parse(manifest).version.replace(/\.\d+$/, '');
   const versions = [...RELEASES.map(({ version }) => version), current];
   const { compare } = new Intl.Collator('en', { numeric: true });

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
-const scope = new URL('./scope.js', import.meta.url).href;
+const scope = new URL('./scope.ts', import.meta.url).href;
 const prelude = `
   import { atExit } from ${JSON.stringify(scope)};
   atExit(() => console.log('first'));

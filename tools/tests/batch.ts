@@ -5,6 +5,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { getPriority } from 'node:os';
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { atExit } from '../rig/scope.ts';
@@ -17,7 +18,11 @@ export interface FileResult extends Counts {
   readonly secs: number;
 }
 
-const WORKER = fileURLToPath(new URL('./worker.js', import.meta.url));
+const WORKER = fileURLToPath(new URL('./worker.ts', import.meta.url));
+/** Saves each process and thread from stripping types again. Cached code would make coverage imprecise. */
+const COMPILE_CACHE = process.env['NODE_V8_COVERAGE']
+  ? undefined
+  : (process.env['NODE_COMPILE_CACHE'] ?? resolve('node_modules/.cache/akamu'));
 const TOTALS = /\n {2}Total: [^\n]*\n {2}Passed: [^\n]*\n {2}Skipped: [^\n]*\n {2}Duration: .*\n\n/;
 /** uvu prints a mark after every test, so this limits a single test. At low priority, one can starve. */
 const SILENCE_LIMIT_MS = getPriority() > 0 ? 1_800_000 : 600_000;
@@ -47,6 +52,7 @@ async function runWorker(
         ...process.env,
         // No test needs these certificates, and Node.js would read them in every child process.
         NODE_EXTRA_CA_CERTS: undefined,
+        NODE_COMPILE_CACHE: COMPILE_CACHE,
         ...(process.stdout.hasColors?.() && { FORCE_COLOR: '1' }),
       },
       stdio: ['ignore', 'pipe', 'pipe'],

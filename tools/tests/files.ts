@@ -1,5 +1,4 @@
 // Finds test files and decides which of them a command runs.
-// Invariant: the list comes from the sources, so a stale file in dist/ never runs.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -48,10 +47,6 @@ export function isLawFile(file: string): boolean {
   );
 }
 
-export function compiledPath(file: string): string {
-  return join('dist', file.replace(/ts$/, 'js'));
-}
-
 function findTests(folder = '.'): readonly string[] {
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name);
@@ -60,8 +55,8 @@ function findTests(folder = '.'): readonly string[] {
   });
 }
 
-/** A pattern is a path in any spelling, or an expression for the source or the compiled file. */
+/** A pattern is a path in any spelling, or a regular expression. */
 function matches(pattern: string, file: string): boolean {
   if (`${resolve(file)}/`.startsWith(`${resolve(pattern)}/`)) return true;
-  return [file, file.replace(/ts$/, 'js')].some((path) => new RegExp(pattern).test(path));
+  return new RegExp(pattern).test(file);
 }

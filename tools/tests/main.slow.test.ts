@@ -7,25 +7,22 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
-import { compiledPath } from './files.ts';
 
-const MAIN = fileURLToPath(new URL('./main.js', import.meta.url));
+const MAIN = fileURLToPath(new URL('./main.ts', import.meta.url));
 const IMPORTS = `import { suite, test } from 'uvu';
-import { skip } from '${import.meta.resolve('../../core/testing/skip.js')}';`;
+import { skip } from '${import.meta.resolve('../../core/testing/skip.ts')}';`;
 const PASSING = `test('passes', () => {});`;
 const LAW = `import * as fc from '${import.meta.resolve('fast-check')}';
-import { runs } from '${import.meta.resolve('../../core/testing/property-runs.js')}';
+import { runs } from '${import.meta.resolve('../../core/testing/property-runs.ts')}';
 test('draws', async () => console.log('\\ndrew', (await fc.sample(fc.nat(), runs(3))).join(' ')));`;
 
 function runOn(files: Record<string, string>, ...args: string[]) {
   const cwd = tempDir();
   writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');
-  symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(cwd, 'node_modules'));
+  symlinkSync(join(import.meta.dirname, '../../node_modules'), join(cwd, 'node_modules'));
   for (const [file, body] of Object.entries(files)) {
-    for (const path of [join(cwd, file), join(cwd, compiledPath(file))]) {
-      mkdirSync(dirname(path), { recursive: true });
-      writeFileSync(path, `${IMPORTS}\n${body}\ntest.run();`);
-    }
+    mkdirSync(dirname(join(cwd, file)), { recursive: true });
+    writeFileSync(join(cwd, file), `${IMPORTS}\n${body}\ntest.run();`);
   }
   return spawnSync(process.execPath, [MAIN, ...args], { cwd, encoding: 'utf8' });
 }
@@ -144,7 +141,7 @@ test('a long counterexample is cut to one screen, unless --verbose is given', ()
   const files = { 'core/crdt/law.test.ts': law };
   const { stdout } = runOn(files);
   assertOneScreen(stdout);
-  assert.match(stdout, /more lines with --verbose\nExpected +\[\]\nAt +\S+law\.test\.js:8\n/);
+  assert.match(stdout, /more lines with --verbose\nExpected +\[\]\nAt +\S+law\.test\.ts:8\n/);
   assert.match(runOn(files, '--verbose').stdout, '999]');
 });
 

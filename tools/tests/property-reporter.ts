@@ -1,8 +1,6 @@
 // Replaces fast-check's report of a failed property with one line of JSON. uvu prints that line under
 // the name of the test, where counterexample.ts finds it.
 
-import { existsSync, readFileSync } from 'node:fs';
-import { SourceMap } from 'node:module';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type RunDetails, stringify } from 'fast-check';
@@ -10,8 +8,8 @@ import { Assertion } from 'uvu/assert';
 import { errorMessage } from '../../core/lib/errors.ts';
 import type { Evidence } from './counterexample.ts';
 
-const FRAME = /(file:\S+\.js):(\d+):(\d+)/g;
-const LIBRARY = /\/node_modules\/|\/assert\.js$/;
+const FRAME = /(file:\S+):(\d+):\d+/g;
+const LIBRARY = /\/node_modules\/|\/assert\.ts$/;
 
 export function reportProperty(details: RunDetails<unknown>): void {
   const { counterexample, errorInstance: error } = details;
@@ -31,14 +29,7 @@ function valueText(value: unknown): string {
   return stringify(value).replace(/\{__proto__:null,?/g, '{');
 }
 
-/** Reads source maps on demand, because enabling them would slow every test process down. */
 function sourceLines({ stack = '' }: Error): readonly string[] {
   const frames = [...stack.matchAll(FRAME)].filter(([, url]) => !LIBRARY.test(url!));
-  return frames.map(([, url, line, column]) => {
-    const file = fileURLToPath(url!);
-    const map = existsSync(`${file}.map`) && JSON.parse(readFileSync(`${file}.map`, 'utf8'));
-    const entry = map && new SourceMap(map).findEntry(Number(line) - 1, Number(column) - 1);
-    if (entry.originalLine === undefined) return `${relative('.', file)}:${line}`;
-    return `${relative('dist', file).replace(/js$/, 'ts')}:${entry.originalLine + 1}`;
-  });
+  return frames.map(([, url, line]) => `${relative('.', fileURLToPath(url!))}:${line}`);
 }

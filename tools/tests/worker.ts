@@ -1,11 +1,10 @@
-// Runs a batch of test files with uvu, one after another: `worker.js OPTIONS_JSON FILE...`.
+// Runs a batch of test files with uvu, one after another: `worker.ts OPTIONS_JSON FILE...`.
 // Invariant: uvu's totals end the output of each file; batch.ts splits the output there.
 
 import { registerHooks } from 'node:module';
 import { resolve } from 'node:path';
 import { beforeEach, configureGlobal, installGlobalPlugin } from 'fast-check';
 import { run } from 'uvu/run';
-import { compiledPath } from './files.ts';
 import type { WorkerOptions } from './options.ts';
 import { reportProperty } from './property-reporter.ts';
 
@@ -21,7 +20,7 @@ if (only !== undefined) selectTest(only);
 let hasFailed = false;
 for (const file of files) {
   if (listsLaws) await countCases();
-  await run([{ name: file, file: resolve(compiledPath(file)) }]);
+  await run([{ name: file, file: resolve(file) }]);
   UVU_QUEUE.length = 0;
   hasFailed ||= Boolean(process.exitCode);
 }
@@ -32,7 +31,7 @@ if (hasFailed) process.stdout.write('', () => process.exit());
 
 /** uvu cannot select a test by name, so test files get only.ts in its place. */
 function selectTest(name: string): void {
-  const url = import.meta.resolve(`./only.js?${new URLSearchParams({ name })}`);
+  const url = import.meta.resolve(`./only.ts?${new URLSearchParams({ name })}`);
   registerHooks({
     resolve: (specifier, context, next) =>
       next(specifier === 'uvu' && context.parentURL !== url ? url : specifier, context),

@@ -7,8 +7,8 @@ import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AcmeClient } from '../../../dist/tools/rig/acme-client.js';
-import { until } from '../../../dist/tools/rig/until.js';
+import { AcmeClient } from '../../../tools/rig/acme-client.ts';
+import { until } from '../../../tools/rig/until.ts';
 
 const [directoryUrl, inbox, address, csrFile] = process.argv.slice(2);
 

@@ -5,8 +5,8 @@
 import assert from 'node:assert';
 import { execFileSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
-import { JANE, peopleSettings } from '../../../dist/server/features/enrollment/testing/person.js';
-import { FaultyProvider } from '../../../dist/tools/rig/faulty-provider.js';
+import { JANE, peopleSettings } from '../../../server/features/enrollment/testing/person.ts';
+import { FaultyProvider } from '../../../tools/rig/faulty-provider.ts';
 
 const [baseUrl, configFile, ...users] = process.argv.slice(2);
 const provider = new FaultyProvider();

@@ -4,8 +4,8 @@
 import { X509Certificate } from 'node:crypto';
 import { createServer } from 'node:http';
 import { basename } from 'node:path';
-import { AcmeClient, http01Solver } from '../../../dist/tools/rig/acme-client.js';
-import { makeCsr } from '../../../dist/tools/rig/csr.js';
+import { AcmeClient, http01Solver } from '../../../tools/rig/acme-client.ts';
+import { makeCsr } from '../../../tools/rig/csr.ts';
 
 const CLIENTS = 4;
 const MAX_ROUNDS = 100;

@@ -217,7 +217,7 @@ function swap(der: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array {
 }
 
 function vector(name: string): string {
-  const file = new URL(`../../../../io/peer/channel/testdata/rfc9936/${name}`, import.meta.url);
+  const file = new URL(`./testdata/rfc9936/${name}`, import.meta.url);
   return readFileSync(file, 'utf8').trim();
 }
 

@@ -43,7 +43,7 @@ test('a thread that is closed while it works fails the tasks that are still queu
 test('once the thread is marked as closed, the worker exits without running its queue', async () => {
   const closed = new Int32Array(new SharedArrayBuffer(4)).fill(1);
   const workerData = { keys: KEYS, limits: LIMITS, closed };
-  const worker = new Worker(new URL('./sealing-worker.js', import.meta.url), { workerData });
+  const worker = new Worker(new URL('./sealing-worker.ts', import.meta.url), { workerData });
   const results: unknown[] = [];
   worker.on('message', (result) => {
     results.push(result);

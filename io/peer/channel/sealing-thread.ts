@@ -16,7 +16,7 @@ const TIMEOUT_MS = 5_000;
 const OWN_TASKS: readonly Task[0][] = ['members', 'keys'];
 
 // The compiled worker module is next to this one.
-const WORKER = new URL('./sealing-worker.js', import.meta.url);
+const WORKER = new URL('./sealing-worker.ts', import.meta.url);
 
 interface Waiting {
   readonly resolve: (value: unknown) => void;

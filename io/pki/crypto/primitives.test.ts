@@ -19,7 +19,7 @@ const x509: X509Functions = {
   readCertificate: (der) => ({ ok: false, reason: `certificate of ${der.length}` }),
 };
 const primitives = createPrimitives(x509);
-const testdata = new URL('../../../../io/pki/crypto/testdata/jose.json', import.meta.url);
+const testdata = new URL('./testdata/jose.json', import.meta.url);
 const { thumbprints } = JSON.parse(readFileSync(testdata, 'utf8')) as {
   thumbprints: ThumbprintVector[];
 };

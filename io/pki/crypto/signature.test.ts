@@ -17,7 +17,7 @@ interface Vector {
   readonly signature: string;
 }
 
-const testdata = new URL('../../../../io/pki/crypto/testdata/jose.json', import.meta.url);
+const testdata = new URL('./testdata/jose.json', import.meta.url);
 const vectors = (JSON.parse(readFileSync(testdata, 'utf8')) as { signatures: Vector[] }).signatures;
 const cache = new PublicKeyCache();
 const MESSAGE = 'eyJhbGciOiJFUzI1NiJ9.e30';

@@ -19,7 +19,7 @@ interface Pending {
   reject(error: Error): void;
 }
 
-const PROGRAM = fileURLToPath(new URL('./token-process.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('./token-process.ts', import.meta.url));
 /** How long the token may take for one request. */
 const TIMEOUT_MS = 10_000;
 /** A smart card can take minutes to generate an RSA key. */

@@ -26,7 +26,7 @@ import { selectionQuery } from './sqlite-select.ts';
 /** How long the copy waits for one of the node's commits. */
 const BUSY_MS = 30_000;
 const PROGRESS_MS = 200;
-const COPY_WORKER = new URL('./sqlite-copy-worker.js', import.meta.url);
+const COPY_WORKER = new URL('./sqlite-copy-worker.ts', import.meta.url);
 
 /** Offsets in the header of a SQLite file. Its write version is 2 in WAL mode. */
 const HEADER = { writeVersion: 18, applicationId: 68, length: 100 } as const;

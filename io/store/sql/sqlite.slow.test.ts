@@ -133,7 +133,7 @@ test('a thread that dies is reported, not waited for', async () => {
 
 /** A program that prints why it could not open `file`. */
 function openingScript(file: string): string {
-  const module = new URL('./sqlite.js', import.meta.url).href;
+  const module = new URL('./sqlite.ts', import.meta.url).href;
   return `import { openSqlite } from ${JSON.stringify(module)};
     await openSqlite({ maxFieldsSize: 0 }, ${JSON.stringify(file)}, { busyMs: 50 }).catch((e) => console.log(e.fault));`;
 }

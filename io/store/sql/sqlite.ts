@@ -28,7 +28,7 @@ interface Waiting {
 }
 
 // The path of the compiled module, which is next to this one.
-const WORKER = new URL('./sqlite-worker.js', import.meta.url);
+const WORKER = new URL('./sqlite-worker.ts', import.meta.url);
 
 /** Opens or creates the database `file`. Rejects with a `StoreError` that names the remedy. */
 export async function openSqlite(

@@ -37,7 +37,7 @@ function configure(
 
 test('of processes that create a CA concurrently, one succeeds, and none gets another CA', async () => {
   const config = configure({ keyType: 'rsa:2048' });
-  const module = new URL('../testing/open-ca.js', import.meta.url).href;
+  const module = new URL('../testing/open-ca.ts', import.meta.url).href;
   const script = `
     const { openCa } = await import(${JSON.stringify(module)});
     const random = (length) => crypto.getRandomValues(new Uint8Array(length));

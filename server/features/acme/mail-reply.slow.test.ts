@@ -5,14 +5,13 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { ENTRY_POINT } from '../../../tools/rig/akamu-process.ts';
 import { adminConfig, type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { Member } from '../../testing/member.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../main.js', import.meta.url));
 const MAIL = 'From: alice@example.com\nSubject: Re: ACME: x\n\nhello\n';
 const directory = tempDir();
 let member: Member;
@@ -33,7 +32,7 @@ const handOver = (...args: string[]): Promise<CommandRun> => {
 
 /** Runs as a separate process whose stdin is a socket, and so cannot be reopened. */
 async function piped(mail: string | Buffer): Promise<{ code: number; output: string }> {
-  const args = [PROGRAM, 'mail-reply', '--config', config, '-'];
+  const args = [ENTRY_POINT, 'mail-reply', '--config', config, '-'];
   const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'pipe'] });
   child.stdin.on('error', () => {});
   child.stdin.end(mail);

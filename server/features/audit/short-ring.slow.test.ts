@@ -19,10 +19,7 @@ import { databaseConfig } from '../../testing/config.ts';
 import { auditChain, findAudit } from './queries.ts';
 import { verifyChains } from './verify-chain.ts';
 
-const FIXTURE = new URL(
-  '../../../../server/features/audit/testdata/ring-0.3.json.br',
-  import.meta.url,
-);
+const FIXTURE = new URL('./testdata/ring-0.3.json.br', import.meta.url);
 const RING: readonly StoredRecord[] = JSON.parse(
   String(brotliDecompressSync(readFileSync(FIXTURE))),
 );

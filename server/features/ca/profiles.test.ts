@@ -93,7 +93,7 @@ test('conflicts between profiles, or with CAs, are reported at their position', 
 
 test('the documented appliance profile allows RSA key exchange and mTLS', () => {
   const page = readFileSync(
-    new URL('../../../../docs/guide/manual-issuance.md', import.meta.url),
+    new URL('../../../docs/guide/manual-issuance.md', import.meta.url),
     'utf8',
   );
   const example = page.split('```toml')[1]!.split('```')[0]!;

@@ -29,7 +29,7 @@ import { plainConfig } from '../ca/plain-config.ts';
 import { issueToServer } from '../own-tls/own-certificate.ts';
 import { checkOn } from './config-check.ts';
 
-const UNIT = readFileSync(new URL('../../../../deploy/akamu.service', import.meta.url), 'utf8');
+const UNIT = readFileSync(new URL('../../../deploy/akamu.service', import.meta.url), 'utf8');
 const HTTPS = 'base_url = "https://ca.example.com:8443"\nlisten_addr = "0.0.0.0:8443"\n';
 const TLS = '[tls]\nenabled = true\n';
 const PASSED = /^0 \S+: no errors\n$/;

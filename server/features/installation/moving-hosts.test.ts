@@ -27,7 +27,7 @@ import { installOn } from './service.ts';
 import { InstalledService } from './systemd/installed-service.ts';
 import { type System, servicePaths } from './systemd/system.ts';
 
-const TEMPLATE = readFileSync(new URL('../../../../deploy/akamu.service', import.meta.url), 'utf8');
+const TEMPLATE = readFileSync(new URL('../../../deploy/akamu.service', import.meta.url), 'utf8');
 const home = process.cwd();
 const { USER, LOGIN, MEMBER, GROUP, EXTRA } = distinct({
   USER: { name: 'pki', id: 1001 },

@@ -3,15 +3,13 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { ENTRY_POINT } from '../../../tools/rig/akamu-process.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { createCasIn } from '../../cli/testing/node-directory.ts';
-
-const PROGRAM = fileURLToPath(new URL('../../main.js', import.meta.url));
 
 const home = process.cwd();
 const directory = tempDir();
@@ -37,7 +35,7 @@ test.before(async () => {
   // The commands run in this process, and must find the cluster secret under data/.
   process.chdir(directory);
   createCasIn(directory);
-  child = spawn(process.execPath, [PROGRAM, 'serve', '-c', file], {
+  child = spawn(process.execPath, [ENTRY_POINT, 'serve', '-c', file], {
     cwd: directory,
     stdio: ['ignore', 'ignore', 'pipe'],
   });

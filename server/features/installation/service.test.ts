@@ -30,7 +30,7 @@ import { SCHEMA } from '../../testing/config.ts';
 import { installOn } from './service.ts';
 import type { System } from './systemd/system.ts';
 
-const TEMPLATE = readFileSync(new URL('../../../../deploy/akamu.service', import.meta.url), 'utf8');
+const TEMPLATE = readFileSync(new URL('../../../deploy/akamu.service', import.meta.url), 'utf8');
 const DATA = {
   'data/akamu.db': 'records',
   'data/akamu.db-wal': 'latest records',
@@ -234,7 +234,6 @@ test('a program in a home directory is copied with the versions of its dependenc
   const manifest = (dependencies: object) => JSON.stringify({ dependencies });
   put({
     ...packageAt('node_modules/akamu', { a: '1', b: '2', absent: '1' }),
-    'node_modules/akamu/dist/server/main.test.js': '',
     'node_modules/akamu/dist/server/.compile-cache/code': '',
     'node_modules/akamu/node_modules/b/package.json': '{"version":2}',
     'node_modules/a/package.json': manifest({ b: '1' }),

@@ -4,17 +4,16 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { ENTRY_POINT } from '../../../tools/rig/akamu-process.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { createCasIn } from '../../cli/testing/node-directory.ts';
 import { clusterPage } from '../cluster/console/page.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../main.js', import.meta.url));
 const SECRETS = ['A'.repeat(43), `${'B'.repeat(42)}A`] as const;
 const METRIC =
   /^akamu_gossip_peer_setting_differs\{.*setting="server.external_account_required"\} 1$/m;
@@ -50,7 +49,7 @@ test.before(async () => {
   for (const node of [0, 1]) {
     write(node, false, SECRETS[0]);
     createCasIn(directory, fileOf(node));
-    const args = [PROGRAM, 'serve', '-c', fileOf(node)];
+    const args = [ENTRY_POINT, 'serve', '-c', fileOf(node)];
     const child = spawn(process.execPath, args, {
       cwd: directory,
       stdio: ['ignore', 'ignore', 'pipe'],

@@ -20,9 +20,7 @@ import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { AkamuProcess } from '../../../tools/rig/akamu-process.ts';
 import { ShiftedClock } from '../../../tools/rig/shifted-clock.ts';
 
-const FIXTURE = fileURLToPath(
-  new URL('../../../../server/features/journal/testdata/marker-0.5.tgz', import.meta.url),
-);
+const FIXTURE = fileURLToPath(new URL('./testdata/marker-0.5.tgz', import.meta.url));
 /** The node's clock starts just after the recording, so that the certificates never expire. */
 const START_MS = Date.parse('2027-01-09T18:12:00Z');
 

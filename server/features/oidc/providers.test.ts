@@ -12,7 +12,7 @@ import { CONSOLE, logIn, sessionOf, withProvider } from './testing/logins.ts';
 import { oidcSettings } from './testing/settings.ts';
 
 const PAGE = readFileSync(
-  new URL('../../../../docs/topics/single-sign-on.md', import.meta.url),
+  new URL('../../../docs/topics/single-sign-on.md', import.meta.url),
   'utf8',
 );
 const JANE = 'jane@example.com';

@@ -8,12 +8,12 @@ import { createServer } from 'node:https';
 import type { AddressInfo, Server } from 'node:net';
 import { join } from 'node:path';
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
-import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Log } from '../../../io/log.ts';
 import { PeerClient } from '../../../io/peer/https-client.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { ENTRY_POINT } from '../../../tools/rig/akamu-process.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { ServerProcess } from '../../../tools/rig/server-process.ts';
 import { until } from '../../../tools/rig/until.ts';
@@ -28,7 +28,6 @@ import { verifyCopy } from '../audit/testing/copy.ts';
 import { type OutboundOptions, OutboundTls, type Revocations } from './outbound-tls.ts';
 import { issueToServer } from './own-certificate.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../main.js', import.meta.url));
 const directory = tempDir();
 const file = join(directory, 'akamu.toml');
 const closers: (() => unknown)[] = [];
@@ -209,7 +208,7 @@ test('a server uses the policy for syslog and both channels, and notify test rep
   writeFileSync(file, base);
   const logFile = join(directory, 'log');
   const server = await ServerProcess.start({
-    ...{ name: 'akamu', command: process.execPath, args: [PROGRAM, 'serve', '-c', file] },
+    ...{ name: 'akamu', command: process.execPath, args: [ENTRY_POINT, 'serve', '-c', file] },
     ...{ cwd: directory, logFile, readyUrl: `http://${admin}/readyz` },
   });
   closers.push(() => server.stop());

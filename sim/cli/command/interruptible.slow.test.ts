@@ -16,8 +16,8 @@ const folder = tempDir();
 
 /** Runs the simulator, and sends it the signal at the first progress line that matches `at`. */
 function interrupted(args: string, at: string, signal = 'SIGINT') {
-  const hook = new URL('../testing/interrupt.js', import.meta.url).href;
-  const main = join(import.meta.dirname, '../main.js');
+  const hook = new URL('../testing/interrupt.ts', import.meta.url).href;
+  const main = join(import.meta.dirname, '../main.ts');
   // A broken copy of the core must not count toward coverage.
   const env = {
     ...process.env,

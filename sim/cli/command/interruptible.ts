@@ -15,8 +15,7 @@ export interface ThreadData {
 
 export type ThreadMessage = readonly [kind: keyof Output, text: string];
 
-// The compiled worker module is next to this one.
-const THREAD = new URL('./thread.js', import.meta.url);
+const THREAD = new URL('./thread.ts', import.meta.url);
 
 export async function runInterruptibly(session: Session): Promise<number> {
   const input = { called: session.called, arguments: session.arguments, width: session.width };

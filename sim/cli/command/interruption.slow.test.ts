@@ -15,7 +15,7 @@ const cwd = tempDir();
 async function interrupt(
   args: string,
   at: RegExp,
-  { signal = 'SIGINT', program = '../main.js', closesPipe = false } = {},
+  { signal = 'SIGINT', program = '../main.ts', closesPipe = false } = {},
 ) {
   const child = spawn(
     process.execPath,
@@ -74,7 +74,7 @@ test('an interrupted scenario is neither judged nor rewritten', async () => {
   mkdirSync(join(cwd, 'scenarios'));
   writeFileSync(join(cwd, 'scenarios/invalid.toml'), '');
   writeFileSync(join(cwd, 'scenarios/long.toml'), long);
-  const program = '../scenarios/main.js';
+  const program = '../scenarios/main.ts';
   const alone = await interrupt('long', /0\/1/, { program });
   assert.is(alone.code, 130);
   assert.match(alone.stdout, NO_FAILURE);

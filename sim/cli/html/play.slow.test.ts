@@ -2,7 +2,7 @@
 // is no Chromium.
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { test } from 'uvu';
@@ -11,10 +11,9 @@ import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { type Chromium, suiteInChromium } from '../../../server/console/testing/chromium.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type Arguments, readArguments } from '../command/arguments.ts';
-import { bundle } from './bundle.ts';
 import { writePlayground } from './play.ts';
 
-const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../main.ts', import.meta.url));
 
 function simulate(...args: string[]): string {
   const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, ...args], {
@@ -49,19 +48,6 @@ test('arguments that the playground cannot use are rejected with the fix', async
     assert.match(lines.join('\n'), message);
   }
   assert.equal(readdirSync(folder), []);
-});
-
-test('the bundle follows imports, re-exports and cycles, and rejects Node.js modules', async () => {
-  const folder = tempDir();
-  const write = (name: string, code: string): void => writeFileSync(join(folder, name), code);
-  const entry = pathToFileURL(join(folder, 'a.js'));
-  write('a.js', `import {\n  b,\n} from './b.js';\n// import x from './comment.js';`);
-  write('b.js', `export * from "./c.js";\nexport const b = "from './text.js'";`);
-  write('c.js', `import './a.js';`);
-  const files = Object.keys(bundle(entry).imports).map((name) => name.split('/').at(-1));
-  assert.equal(files, ['a.js', 'b.js', 'c.js']);
-  write('c.js', `import fs from 'node:fs';`);
-  assert.throws(() => bundle(entry), /c\.js imports node:fs, which a browser does not have/);
 });
 
 test.run();

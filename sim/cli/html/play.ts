@@ -1,14 +1,13 @@
 // `--play FILE`: writes the playground, a self-contained page that runs the core and the simulator
 // in a browser.
 
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { USAGE_CODE } from '../../check/verdict.ts';
 import { renderPage } from '../../play/page.ts';
 import { playgroundPlan } from '../../play/plan.ts';
 import type { Command } from '../command/session.ts';
-import { bundle } from './bundle.ts';
 
-const SCRIPT = new URL('../../play/browser/main.js', import.meta.url);
+const SCRIPT = new URL('../../../dist/sim/play-browser-main.js', import.meta.url);
 
 export const writePlayground: Command = ({ called, print, arguments: given }) => {
   const { play: file = '', seed = '1', ...others } = given.values;
@@ -24,7 +23,7 @@ export const writePlayground: Command = ({ called, print, arguments: given }) =>
   if (other !== undefined) return fail(`cannot be combined with --${other}`);
   const plan = playgroundPlan(Number(seed), given.overrides);
   if (typeof plan === 'string') return fail(plan);
-  const page = renderPage({ plan, called }, bundle(SCRIPT));
+  const page = renderPage({ plan, called }, readFileSync(SCRIPT, 'utf8'));
   try {
     writeFileSync(file, page);
   } catch (error) {

@@ -21,7 +21,7 @@ import { type HuntSettings, huntSettings } from './settings.ts';
 import { causeOf, runTrial, shrinkTrial } from './work.ts';
 import { HuntWorker } from './worker.ts';
 
-const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../main.ts', import.meta.url));
 const SMALL = '--workload acme --nodes 2 --clients 1 --safety-secs 5';
 /** No flow can finish in time over such a slow network. */
 const FAILING = `${SMALL} --flows-per-hour 3600 --delay-us 2000000 --liveness-secs 1 --permanent-fault 0`;
@@ -58,7 +58,7 @@ test('invalid arguments are usage errors that name the flag', async () => {
     assert.match(text, message);
   }
   const settings = huntSettings({ ...argumentsOf('--hunt'), values: { out: join(PROGRAM, 'x') } });
-  assert.match(String(settings), /main\.js is not a directory/);
+  assert.match(String(settings), /main\.ts is not a directory/);
 });
 
 test('a clean hunt lists the rarest probes and those never reached, and then its results', async () => {

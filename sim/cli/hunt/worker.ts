@@ -5,8 +5,7 @@ import { SupervisedThread, type Supervision } from '../jobs/supervised-thread.ts
 import type { HuntTask, ShrunkSeed } from './work.ts';
 
 const DEFAULTS: Supervision = {
-  // The compiled worker module is next to this one.
-  module: new URL('./thread.js', import.meta.url),
+  module: new URL('./thread.ts', import.meta.url),
   heapMb: 2048,
   hungSecs: 120,
 };

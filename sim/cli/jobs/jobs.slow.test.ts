@@ -13,7 +13,7 @@ import { trySeed } from '../swarm/seed.ts';
 import { inOrder } from './jobs.ts';
 import type { Task, Work, WorkResult } from './tasks.ts';
 
-const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../main.ts', import.meta.url));
 const SMALL = ['--nodes', '2', '--clients', '2', '--safety-secs', '10'];
 
 interface Printed {

@@ -10,8 +10,7 @@ import type { Task, Work, WorkResult } from './tasks.ts';
 /** How many tasks per thread may be started ahead of the oldest unfinished one. */
 const MAX_AHEAD = 16;
 
-// The compiled worker module is next to this one.
-const THREAD = new URL('./thread.js', import.meta.url);
+const THREAD = new URL('./thread.ts', import.meta.url);
 
 /**
  * Yields each result with the index of its task. After `signal`, it abandons the tasks in progress,

@@ -27,24 +27,24 @@ function runOn(scenario: string, program: string, ...args: readonly string[]) {
 }
 
 test('a kept bug that no longer reproduces fails, and the output says how to find it again', () => {
-  const { status, out } = runOn(KEPT.slice(0, KEPT.indexOf('[[decisions]]')), 'main.js');
+  const { status, out } = runOn(KEPT.slice(0, KEPT.indexOf('[[decisions]]')), 'main.ts');
   assert.is(status, 3, out);
   assert.match(out, `npm run sim -- --keep ${FILE}`);
 });
 
 test('--keep does not overwrite a scenario that has no undo', () => {
   const plain = 'why = "w"\nexpect = "pass"\n';
-  const { status, text } = runOn(plain, '../main.js', '--keep', FILE, '--seed', '1');
+  const { status, text } = runOn(plain, '../main.ts', '--keep', FILE, '--seed', '1');
   assert.equal([status, text], [1, plain]);
 });
 
 test('--keep saves a shrunk run, and --undo shows its bug', () => {
   const padded = `${KEPT}\n[[decisions]]\nat = "1s"\ndo = "pause"\nnode = 0\nfor = "1ms"\n`;
-  const kept = runOn(padded, '../main.js', '--keep', FILE, '--shrink');
+  const kept = runOn(padded, '../main.ts', '--keep', FILE, '--shrink');
   assert.is(kept.status, 0, kept.out);
   assert.not.match(kept.text, '"pause"');
   assert.equal(readScenario(kept.text, FILE).undo?.edits, undo!.edits);
-  const { status, out } = runOn(kept.text, '../main.js', '--replay', FILE, '--undo');
+  const { status, out } = runOn(kept.text, '../main.ts', '--replay', FILE, '--undo');
   assert.is(status, 0, out);
   assert.match(out, 'verdict safety');
   assert.match(out, /^Checked .* found a violation in/m);

@@ -2,14 +2,12 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Script } from 'node:vm';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { type ActorKind, OPERATIONS } from '../../scenario/operations.ts';
 import { readScenario } from '../../scenario/scenario.ts';
 import { membersOf, VERBS, type Verb } from '../../scenario/verbs.ts';
-import { viewerScript } from '../html/page.ts';
 
 const HERE = dirname(fileURLToPath(import.meta.url));
 const FOLDER = resolve(HERE, '../../../../scenarios');
@@ -39,7 +37,7 @@ function runIn(
   mkdirSync(join(folder, 'scenarios/bugs'), { recursive: true });
   for (const [name, text] of Object.entries(files))
     writeFileSync(join(folder, 'scenarios', name), text);
-  const program = join(HERE, 'main.js');
+  const program = join(HERE, 'main.ts');
   const { status, stdout } = spawnSync(process.execPath, [program, ...argv], {
     cwd: folder,
     encoding: 'utf8',
@@ -116,7 +114,7 @@ test('a scenario is found by its display name or its file name', () => {
 
 test('closing the output pipe early causes no error', () => {
   // More than a pipe buffers, so the writer is certain to see it close.
-  const command = `'${process.execPath}' '${join(HERE, '../main.js')}' --seed 42 --safety-secs 20 --trace`;
+  const command = `'${process.execPath}' '${join(HERE, '../main.ts')}' --seed 42 --safety-secs 20 --trace`;
   const line = `{ ${command}; echo "code $?" >&2; } | head -1`;
   const { stdout, stderr } = spawnSync('sh', ['-c', line], { encoding: 'utf8' });
   assert.match(stdout, /^ +number +time [^\n]*\n$/);
@@ -171,11 +169,5 @@ function operationsRow(actorKind: ActorKind): string {
   const cells = [...byMembers].map(([list, names]) => `${names.join(', ')}: ${list}`);
   return `| \`${actorKind}\` | ${cells.join('; ')} | ${bare.join(', ')} |`;
 }
-
-test('the viewer is a single script with valid syntax', () => {
-  const script = viewerScript();
-  assert.not.match(script, /^(import|export)\b/m);
-  assert.instance(new Script(script), Script);
-});
 
 test.run();

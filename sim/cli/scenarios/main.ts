@@ -5,7 +5,7 @@ import { catchSignals, signalCode } from '../command/interruption.ts';
 import { printLine } from '../command/output.ts';
 import { terminal } from '../command/terminal.ts';
 
-const THREAD = new URL('./replay-all.js', import.meta.url);
+const THREAD = new URL('./replay-all.ts', import.meta.url);
 
 catchSignals();
 const output = terminal(printLine, process.stderr, process.env['TERM']);

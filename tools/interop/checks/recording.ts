@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { fail, succeed } from '../program.ts';
 import { expect } from '../scenario.ts';
 
-const SIMULATOR = fileURLToPath(new URL('../../../sim/cli/main.js', import.meta.url));
+const SIMULATOR = fileURLToPath(new URL('../../../sim/cli/main.ts', import.meta.url));
 
 /** Throws unless every step produced the same effects. Returns the simulator's output. */
 export async function replays(file: string): Promise<string> {

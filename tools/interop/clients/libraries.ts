@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { succeed } from '../program.ts';
 import { type Client, overWebroot, type Visit } from './visit.ts';
 
-const NODE_PROGRAM = fileURLToPath(new URL('./npm/auto.js', import.meta.url));
-const ORDERING_PROGRAM = fileURLToPath(new URL('./npm/profile.js', import.meta.url));
+const NODE_PROGRAM = fileURLToPath(new URL('./npm/auto.ts', import.meta.url));
+const ORDERING_PROGRAM = fileURLToPath(new URL('./npm/profile.ts', import.meta.url));
 
 export const LIBRARY_CLIENTS: readonly Client[] = [
   { title: 'the Ruby gem acme-client', programs: ['ruby'], obtain: overWebroot(ruby) },

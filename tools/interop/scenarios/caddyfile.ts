@@ -8,7 +8,7 @@ import type { Fixture } from '../fixture/fixture.ts';
 import { runUntil } from '../program.ts';
 import type { Scenario } from '../scenario.ts';
 
-const GUIDE = new URL('../../../../docs/guide/clients.md', import.meta.url);
+const GUIDE = new URL('../../../docs/guide/clients.md', import.meta.url);
 
 export const CADDYFILE_SCENARIO: Scenario = {
   title: "Caddy gets a .local name and an IP address with the guide's Caddyfile",

@@ -11,7 +11,7 @@ import type { Fixture } from '../fixture/fixture.ts';
 import { fail, succeed } from '../program.ts';
 import { expect, type Scenario } from '../scenario.ts';
 
-const PROGRAM = fileURLToPath(new URL('../clients/npm/device.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../clients/npm/device.ts', import.meta.url));
 
 export const DEVICE_SCENARIOS: readonly Scenario[] = [
   {

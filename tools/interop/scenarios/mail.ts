@@ -15,7 +15,7 @@ import type { Fixture } from '../fixture/fixture.ts';
 import { succeed } from '../program.ts';
 import { expect, type Scenario } from '../scenario.ts';
 
-const PROGRAM = fileURLToPath(new URL('../clients/npm/mail.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../clients/npm/mail.ts', import.meta.url));
 const POLL_MS = 50;
 /** Mail servers provide a pipe, not a file. */
 const HAND_OVER = 'cat "$1" | "$2" "$3" mail-reply --config "$4" -';

@@ -10,7 +10,7 @@ import type { Fixture } from '../fixture/fixture.ts';
 import { isInstalled, succeed } from '../program.ts';
 import type { Scenario } from '../scenario.ts';
 
-const PROGRAM = fileURLToPath(new URL('../clients/npm/persistent.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../clients/npm/persistent.ts', import.meta.url));
 const SETTINGS = {
   challenge_types: ['dns-persist-01'],
   allow_subdomain_auth: true,

@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { ROOT } from '../../../sim/cli/revision.ts';
-import { isTestCode } from '../../build/test-code.js';
+import { isTestCode } from '../../build/test-code.ts';
 import { instrument, type Site, SWITCHES } from '../instrument.ts';
 import { isWithin } from '../sample.ts';
 
@@ -38,14 +38,11 @@ export function planCopy(checkout: string, paths: readonly string[]): Copy {
     sites,
     testFiles: shell.filter((file) => /(?<!\.slow)\.test\.ts$/.test(file)),
     build(folder) {
-      const copyOriginal = (file: string): void => cpSync(join(checkout, file), join(folder, file));
-      files.forEach(copyOriginal);
+      for (const file of files) cpSync(join(checkout, file), join(folder, file));
       cpSync(join(ROOT, 'tools/mutation'), join(folder, 'tools/mutation'), { recursive: true });
       symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
       for (const [file, source] of sources) writeFileSync(join(folder, file), source);
       execFileSync(process.execPath, [join(folder, 'tools/build.js')], { stdio: 'pipe' });
-      // Some tests read the sources.
-      scored.forEach(copyOriginal);
     },
   };
 }

@@ -23,7 +23,7 @@ export type TestRunner = (
 
 /** Each runner needs its own copy, because the copy holds the switches. */
 export function testRunner(copy: string): TestRunner {
-  const command = [...protectHost(), process.execPath, 'dist/tools/tests/main.js'];
+  const command = [...protectHost(), process.execPath, 'tools/tests/main.ts'];
   return async (file, mutants, timeoutMs) => {
     const reachedFile = join(copy, 'reached.txt');
     writeFileSync(join(copy, 'enabled.json'), JSON.stringify(mutants));
@@ -45,7 +45,7 @@ async function failureOf(
   chmodSync(temporary, 0o755);
   const child = spawn(program!, args, {
     cwd: copy,
-    env: { ...process.env, TMPDIR: temporary },
+    env: { ...process.env, TMPDIR: temporary, NODE_COMPILE_CACHE: join(copy, '.compile-cache') },
     stdio: ['ignore', 'pipe', 'ignore'],
     detached: true,
   });

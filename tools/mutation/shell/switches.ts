@@ -6,7 +6,7 @@ import { switchedComparisons } from '../comparisons.ts';
 // These stay the real functions, and the file stays open, if a test replaces them or changes user.
 const { openSync, readFileSync, writeSync } = process.getBuiltinModule('node:fs');
 
-const copy = new URL('../../../../', import.meta.url);
+const copy = new URL('../../../', import.meta.url);
 const enabled = new Set<number>(JSON.parse(readFileSync(new URL('enabled.json', copy), 'utf8')));
 const reachedFile = openSync(new URL('reached.txt', copy), 'a');
 const reached = new Set<number>();

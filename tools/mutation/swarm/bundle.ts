@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { isTestCode } from '../../build/test-code.js';
+import { isTestCode } from '../../build/test-code.ts';
 import { instrument, type Site, SWITCHES } from '../instrument.ts';
 import { MAX_SITES } from './switches.ts';
 
@@ -14,7 +14,7 @@ export type Bundle = Pick<typeof import('../../../sim/run.ts'), 'run'> &
   Pick<typeof import('../../../sim/workloads.ts'), 'defaultPlan'> &
   typeof import('./switches.ts');
 
-const SWITCHES_PATH = JSON.stringify(fileURLToPath(new URL('./switches.js', import.meta.url)));
+const SWITCHES_PATH = JSON.stringify(fileURLToPath(new URL('./switches.ts', import.meta.url)));
 const ENTRY = `
   export { run } from './sim/run.ts';
   export { setupOf } from './sim/cli/setup.ts';

@@ -19,7 +19,7 @@ export interface Outcome extends Result {
 export class ThreadRunner {
   readonly #bundleUrl: string;
   readonly #thread = new SupervisedThread({
-    module: new URL('./thread.js', import.meta.url),
+    module: new URL('./thread.ts', import.meta.url),
     heapMb: 2048,
     hungSecs: 30,
   });

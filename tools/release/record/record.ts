@@ -58,7 +58,7 @@ export function recordFixture({ directory }: Fixture): Promise<void> {
       issuer.close();
     }
     draft.writeLines('interface.txt', await listInterface(cluster.testbed));
-    cpSync(new URL(`../../../../${EXAMPLE_CONFIG}`, import.meta.url), draft.path(EXAMPLE_CONFIG));
+    cpSync(new URL(`../../../${EXAMPLE_CONFIG}`, import.meta.url), draft.path(EXAMPLE_CONFIG));
     cpSync(draft.directory, directory, { recursive: true });
   });
 }

@@ -1,5 +1,5 @@
 // Measures each parser on inputs of one and ten times the size, and sends a report to the parent
-// process: `measure-parsers.js SEED`.
+// process: `measure-parsers.ts SEED`.
 
 import { Prng } from '../../rig/prng.ts';
 import type { Parser } from './growing-inputs.ts';

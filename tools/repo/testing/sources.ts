@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isTestCode } from '../../build/test-code.js';
+import { isTestCode } from '../../build/test-code.ts';
 
 interface Source {
   readonly path: string;
@@ -11,7 +11,7 @@ interface Source {
   readonly isTest: boolean;
 }
 
-export const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
+export const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
 export const SOURCES: readonly Source[] = ['core', 'io', 'sim', 'server', 'tools'].flatMap(
   (top) => {

@@ -69,5 +69,5 @@ export function sealedMessagesOf(node: TestNode): SealedMessages {
 }
 
 function read(path: string): string {
-  return readFileSync(new URL(`../../../../../${path}`, import.meta.url), 'utf8');
+  return readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8');
 }

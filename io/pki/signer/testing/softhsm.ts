@@ -12,7 +12,7 @@ const MODULE = [
   '/opt/homebrew/lib/softhsm/libsofthsm2.so',
 ].find(existsSync);
 
-const SIGN_ONLY_SOURCE = '../../../../../io/pki/signer/testing/sign-only-module.cc';
+const SIGN_ONLY_SOURCE = './sign-only-module.cc';
 
 /** Why tests have to be skipped on this machine, if so. */
 export const NO_SOFTHSM: string | undefined =

@@ -6,7 +6,7 @@ import { put } from '../../../cli/testing/node-directory.ts';
 import { type System, thisSystem } from '../../installation/systemd/system.ts';
 
 const TIMER = readFileSync(
-  new URL('../../../../../deploy/akamu-backup.timer', import.meta.url),
+  new URL('../../../../deploy/akamu-backup.timer', import.meta.url),
   'utf8',
 );
 

@@ -12,7 +12,7 @@ import { openCa } from '../../../ca/testing/open-ca.ts';
 import { readConfig } from '../../../testing/config.ts';
 import { issueToServer } from '../../own-tls/own-certificate.ts';
 
-const CLIENT = new URL('../../../../io/peer/https-client.js', import.meta.url).href;
+const CLIENT = new URL('../../../../io/peer/https-client.ts', import.meta.url).href;
 
 /** What a process that trusts `root` gets from the server at `port`. */
 async function called(port: number, root: string | undefined): Promise<string> {

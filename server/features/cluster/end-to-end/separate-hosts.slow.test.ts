@@ -5,15 +5,14 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../../core/testing/skip.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { ENTRY_POINT } from '../../../../tools/rig/akamu-process.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { createCasIn } from '../../../cli/testing/node-directory.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
 const TITLE = 'on separate hosts, the admin port accepts gossip and nothing else';
 const LIMIT_MS = 60_000;
 
@@ -48,7 +47,7 @@ class Host {
   }
 
   serve(): void {
-    const args = ['--target', this.pid, '--net', process.execPath, PROGRAM, 'serve'];
+    const args = ['--target', this.pid, '--net', process.execPath, ENTRY_POINT, 'serve'];
     this.#server = spawn('nsenter', args, { cwd: this.directory });
     this.#server.stderr!.on('data', (chunk: Buffer) => {
       this.log += chunk.toString();

@@ -4,16 +4,15 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { ENTRY_POINT } from '../../../../tools/rig/akamu-process.ts';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { createCasIn } from '../../../cli/testing/node-directory.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
 /** Sets the process's clock ahead by the number in a file, which SIGUSR2 makes it read again. */
 const AHEAD = `const now = Date.now;
 const read = () => Number(require('node:fs').readFileSync('ahead-ms', 'utf8'));
@@ -22,7 +21,7 @@ Date.now = () => now() + aheadMs;
 process.on('SIGUSR2', () => (aheadMs = read()));`;
 const SIX_MINUTES_MS = 360_000;
 const THREE_DAYS_MS = 259_200_000;
-const COMMAND = ['-r', './ahead.cjs', PROGRAM];
+const COMMAND = ['-r', './ahead.cjs', ENTRY_POINT];
 
 class Server {
   readonly directory: string;

@@ -25,9 +25,9 @@ export type Program = Pick<System, 'node' | 'package'>;
 export const MAIN = 'dist/server/main.js';
 const SHIPPED = [
   ...['package.json', 'akamu.example.toml', 'README.md', 'LICENSE', 'deploy', 'docs', 'scenarios'],
-  ...['dist/core', 'dist/io', 'dist/server', 'dist/sim'],
+  ...['dist/io', 'dist/server', 'dist/sim'],
 ];
-const NOT_SHIPPED = /^\.compile-cache$|^testing$|\.(?:test|contract)\.js(?:\.map)?$/;
+const NOT_SHIPPED = /^\.compile-cache$/;
 const MAX_PACKAGES = 1_000;
 
 /** Returns the paths at which the service runs the program. */

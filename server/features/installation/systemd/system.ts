@@ -40,7 +40,7 @@ export function thisSystem(): System {
   return {
     root: '/',
     node: process.execPath,
-    package: resolve(fileURLToPath(new URL('../../../../..', import.meta.url))),
+    package: resolve(fileURLToPath(new URL('../../../..', import.meta.url))),
     run: (program, ...args) => {
       // A busy disk may need longer to flush, and a job has the timeout of its unit.
       const isSlow = program === 'sync' || (program === 'systemctl' && args[0] === 'start');
