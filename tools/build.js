@@ -20,7 +20,7 @@ function requireNode() {
 
 async function build() {
   try {
-    await (await import('./build/update.ts')).updateDist();
+    await import('./build/main.ts');
     return 0;
   } catch (error) {
     const { message, code } = /** @type {NodeJS.ErrnoException} */ (error);

@@ -137,7 +137,7 @@ test('the page is self-contained, and text from the run is escaped', () => {
   });
   const page = renderPage(diagram, "const shown = '</script>';\n");
   const opened = page.match(/<script\b[^>]*>/g)!;
-  assert.equal(opened, ['<script type="application/json" id="diagram">', '<script>']);
+  assert.equal(opened, ['<script type="application/json" id="diagram">', '<script type="module">']);
   assert.is(page.match(/<\/script>/g)!.length, 2);
   assert.not.match(page, /<img|https?:|url\(|@import/);
   const json = /id="diagram">([\s\S]*?)<\/script>/.exec(page)![1]!;

@@ -73,13 +73,12 @@ export interface AkamuOptions {
   readonly more?: string;
 }
 
-/** The program `akamu`, as it ships. */
-export const BUNDLED: string = fileURLToPath(new URL('../../dist/server/main.js', import.meta.url));
-
-/** Runs from the sources while coverage is collected: c8 reports nearly every line of a bundle as covered. */
-export const ENTRY_POINT: string = process.env['NODE_V8_COVERAGE']
-  ? fileURLToPath(new URL('../../server/program.ts', import.meta.url))
-  : BUNDLED;
+/** The program `akamu`: its bundle, but its sources for coverage, since c8 cannot tell which lines of a bundle ran. */
+export const ENTRY_POINT: string = fileURLToPath(
+  process.env['NODE_V8_COVERAGE']
+    ? new URL('../../server/program.ts', import.meta.url)
+    : new URL('../../dist/server/main.js', import.meta.url),
+);
 
 /** Limits V8's young generation, as `npm start` and the files in deploy/ do. */
 export const HEAP_FLAG = '--max-semi-space-size=16';

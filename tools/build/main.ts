@@ -14,19 +14,17 @@ const OUTPUTS = 'dist/**/*.{js,js.map}';
 const DIGEST = 'dist/digest.txt';
 const COMMAND = 'dist/server/main.js';
 
-export async function updateDist(): Promise<void> {
-  const inputs = digestOf(INPUTS);
-  // The digest covers the outputs too, since the build of another commit may overwrite them.
-  if (!holds(DIGEST, inputs + digestOf(OUTPUTS))) {
-    const files = new Map((await bundleAll()).map(({ path, text }) => [path, text]));
-    for (const path of fs.globSync(OUTPUTS)) if (!files.has(resolve(path))) fs.rmSync(path);
-    for (const [path, text] of files) write(path, text);
-    // npm does this only when it installs a package, and a tarball may be unpacked without npm.
-    fs.chmodSync(COMMAND, 0o755);
-    write(DIGEST, inputs + digestOf(OUTPUTS));
-  }
-  write('dist/server/version.txt', currentVersion());
+const inputs = digestOf(INPUTS);
+// The digest covers the outputs too, since the build of another commit may overwrite them.
+if (!holds(DIGEST, inputs + digestOf(OUTPUTS))) {
+  const files = new Map((await bundleAll()).map(({ path, text }) => [path, text]));
+  for (const path of fs.globSync(OUTPUTS)) if (!files.has(resolve(path))) fs.rmSync(path);
+  for (const [path, text] of files) write(path, text);
+  // npm does this only when it installs a package, and a tarball may be unpacked without npm.
+  fs.chmodSync(COMMAND, 0o755);
+  write(DIGEST, inputs + digestOf(OUTPUTS));
 }
+write('dist/server/version.txt', currentVersion());
 
 function digestOf(patterns: string | readonly string[]): string {
   const digest = createHash('sha256');
