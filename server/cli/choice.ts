@@ -1,8 +1,8 @@
 // Checks an option's value against the words that it accepts.
 
+import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/printable.ts';
 import { UsageError } from './command.ts';
-import { intendedWord } from './intended-word.ts';
 
 /** Throws a UsageError that lists the choices, and suggests the one that was probably meant. */
 export function requireChoice<Choice extends string>(
@@ -12,7 +12,7 @@ export function requireChoice<Choice extends string>(
 ): Choice {
   const choice = choices.find((each) => each === value);
   if (choice !== undefined) return choice;
-  const intended = intendedWord(value, choices);
+  const intended = nearest(value, choices) ?? choices.find((each) => each.startsWith(value));
   throw new UsageError({
     problem: `--${option} must be one of ${choices.join(', ')}`,
     fix: intended && `did you mean ${quote(intended)}?`,

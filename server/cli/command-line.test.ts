@@ -4,196 +4,186 @@ import { COMMANDS } from '../commands.ts';
 import type { Command } from './command.ts';
 import { type CommandLine, parseCommandLine } from './command-line.ts';
 
-const parse = (...args: string[]): CommandLine => parseCommandLine(args, COMMANDS);
+const parse = (...args: string[]): Promise<CommandLine> => parseCommandLine(args, COMMANDS);
 
 /** The error for a command line, and the help that it points to. */
-function usageError(...args: string[]): string {
-  const parsed = parse(...args);
+async function usageError(...args: string[]): Promise<string> {
+  const parsed = await parse(...args);
   return parsed.kind === 'mistake'
     ? `${parsed.error.message} [${parsed.words.join(' ')}]`
     : parsed.kind;
 }
 
-function run(...args: string[]): readonly unknown[] {
-  const parsed = parse(...args);
+async function run(...args: string[]): Promise<readonly unknown[]> {
+  const parsed = await parse(...args);
   return parsed.kind === 'run' ? [parsed.command.words.join(' '), ...parsed.values] : [parsed];
 }
 
-test('an unknown command is reported with the closest match', () => {
-  assert.is(usageError('sevre'), 'unknown command "sevre"; did you mean "serve"? []');
+test('an unknown command is reported with the closest match', async () => {
+  assert.is(await usageError('sevre'), "unknown command 'sevre' (Did you mean serve?) []");
   assert.is(
-    usageError('config', 'chekc'),
-    'unknown command "chekc" for "config"; did you mean "check"? [config]',
+    await usageError('-c', 'x', 'config', 'chekc'),
+    "unknown command 'chekc' (Did you mean check?) [config]",
   );
-  assert.is(usageError('frobnicate'), 'unknown command "frobnicate" []');
-  assert.is(usageError('help', 'initt'), 'unknown command "initt"; did you mean "init"? []');
+  assert.is(await usageError('frobnicate', '--help'), "unknown command 'frobnicate' []");
+  assert.is(await usageError('help', 'initt'), "unknown command 'initt' (Did you mean init?) []");
+  assert.is(await usageError('ca create'), "unknown command 'ca create' []");
 });
 
-test('a long form, plural, abbreviation or synonym suggests its command', () => {
-  for (const [typed, intended] of [
-    ['certificate list', 'cert'],
-    ['Certificates', 'cert'],
-    ['configuration check', 'config'],
-    ['conf', 'config'],
-    ['eab-keys', 'eab'],
-    ['cas', 'ca'],
-    ['authorities', 'ca'],
-    ['statistics', 'stats'],
-    ['simulate', 'sim'],
-    ['cert ls', 'list'],
-    ['node delete', 'remove'],
-    ['operator remove', 'delete'],
-    ['list certificates', 'cert list'],
-  ] as const) {
-    assert.match(usageError(...typed.split(' ')), `did you mean "${intended}"?`);
-  }
-  assert.is(usageError('cancel'), 'unknown command "cancel" []');
-});
-
-test('every argument and option takes an account ID that begins with dashes', () => {
+test('every argument and option takes an account ID that begins with dashes', async () => {
   for (const id of ['-cJx0Z3kq8Lw_1uYtR5nVgh3AcJ', '--Jx0Z3kq8Lw_1uYtR5nVgh3AcJ']) {
     for (const { words, argument, options } of COMMANDS.filter((each) => !each.readsItself)) {
       const line = [...words, ...(argument === undefined ? [] : [id])];
-      assert.is(usageError(...line), 'run', line.join(' '));
+      assert.is(await usageError(...line), 'run', line.join(' '));
       for (const { name, value } of options) {
         const option = value === undefined ? [`--${name}`] : [`--${name}`, id];
-        const parsed = parse(...line, ...option);
+        const parsed = await parse(...line, ...option);
         assert.is(parsed.kind === 'run' && parsed.values.get(name), option[1] ?? true, name);
       }
     }
   }
 });
 
-test('misordered words, or a word unique to one command, suggest that command', () => {
-  assert.is(usageError('list', 'cert'), 'unknown command "list"; did you mean "cert list"? []');
-  assert.match(usageError('list', 'certs'), 'did you mean "cert list"?');
-  assert.match(usageError('show', 'order', 'x'), 'did you mean "order show"?');
-  assert.match(usageError('join', 'http://node1:8081'), 'did you mean "cluster join"?');
-  assert.is(usageError('list'), 'unknown command "list" []');
-});
-
-test('a stray value suggests its option', () => {
-  const suggestion: [args: string[], right: string][] = [
-    [['cert', 'list', 'www'], '--name www'],
-    [['cert', 'list', 'revoked'], '--state revoked'],
-    [['cert', 'list', '60e20978a1f4'], '--serial 60e20978a1f4'],
-    [['eab', 'create', 'fleet'], '--kid fleet'],
-    [['ca', 'renew', 'lab'], '--ca lab'],
-    [['config', 'check', 'prod.toml'], '--config prod.toml'],
-    [['operator', 'role', 'ci', 'auditor'], '--role auditor'],
-    [['revoke', '60e20978a1f4', 'superseded'], '--reason superseded'],
-  ];
-  for (const [args, right] of suggestion) {
-    assert.match(usageError(...args), `"${args.at(-1)}"; did you mean "${right}"?`);
-  }
-  assert.match(usageError('recall', 'list', 'x'), /does not take the argument "x" \[/);
-  assert.match(usageError('node', 'remove', 'a', 'b'), /does not take a second argument "b" \[/);
-});
-
-test('an unknown option is reported with the closest match', () => {
+test('an unknown option is reported with the closest match', async () => {
   assert.is(
-    usageError('serve', '--confg', 'x'),
+    await usageError('serve', '--confg', 'x'),
     'unknown option "--confg"; did you mean "--config"? [serve]',
   );
   assert.is(
-    usageError('init', '--forse=1'),
+    await usageError('init', '--forse=1'),
     'unknown option "--forse"; did you mean "--force"? [init]',
   );
-  assert.is(usageError('--verson'), 'unknown option "--verson"; did you mean "--version"? []');
-  assert.is(usageError('serve', '-x'), 'unknown option "-x" [serve]');
-  assert.is(usageError('serve', '--reason', 'x'), 'unknown option "--reason" [serve]');
-  assert.is(usageError('--json', 'serve'), '"serve" has no option "--json" [serve]');
+  assert.is(
+    await usageError('--verson'),
+    'unknown option "--verson"; did you mean "--version"? []',
+  );
+  assert.is(await usageError('serve', '-x'), 'unknown option "-x" [serve]');
+  assert.is(await usageError('serve', '--reason', 'x'), 'unknown option "--reason" [serve]');
+  assert.is(await usageError('--json', 'serve'), "unknown option '--json' [serve]");
+  assert.match(await usageError('--conf', 'x', 'serve'), 'did you mean "--config"?');
 });
 
-test('an option spelled as in other tools is accepted, or the right spelling is suggested', () => {
+test('an option spelled as in other tools is accepted, or the right spelling is suggested', async () => {
   for (const args of [['-c=a=b'], ['-c', 'a=b'], ['--config', 'a=b'], ['--config=a=b']]) {
-    assert.equal(run('serve', ...args), ['serve', ['config', 'a=b']]);
-    assert.equal(run(...args, 'serve'), ['serve', ['config', 'a=b']]);
+    assert.equal(await run('serve', ...args), ['serve', ['config', 'a=b']]);
+    assert.equal(await run(...args, 'serve'), ['serve', ['config', 'a=b']]);
   }
   const suggestion: [typed: string, right: string][] = [
     ['-config', '--config'],
-    ['-config=x', '--config'],
     ['--conf', '--config'],
     ['--CONFIG', '--config'],
-    ['-cakamu.toml', '-c akamu.toml'],
-    ['-v', '--version'],
-    ['-H', '--help'],
   ];
   for (const [typed, right] of suggestion) {
-    assert.match(usageError('serve', typed), `did you mean "${right}"? [serve]`, typed);
+    assert.match(await usageError('serve', typed), `did you mean "${right}"? [serve]`, typed);
   }
   // What word processors turn two hyphens into.
-  assert.match(usageError('\u2014config', 'x', 'serve'), 'did you mean "--config"?');
-  assert.match(usageError('serve', '\u2013config', 'x'), 'did you mean "--config"?');
-  assert.equal(run('eab', 'revoke', '\u2014x'), ['eab revoke', ['KID', '\u2014x']]);
+  assert.match(await usageError('\u2014config', 'x', 'serve'), 'did you mean "--config"?');
+  assert.match(await usageError('serve', '\u2013config', 'x'), 'did you mean "--config"?');
+  assert.match(
+    await usageError('cert', 'create', 'a', '\u2014dry-run'),
+    'did you mean "--dry-run"?',
+  );
 });
 
-test('an incomplete command is reported', () => {
-  assert.is(usageError(), 'no command given []');
-  assert.is(usageError('config'), '"config" needs a subcommand [config]');
-  assert.is(usageError('config', '--json'), '"config" needs a subcommand [config]');
-});
-
-test('an incomplete option is reported', () => {
-  assert.is(usageError('serve', '--config'), '--config needs a value: FILE [serve]');
-  assert.is(usageError('serve', '--config='), '--config needs a value: FILE [serve]');
-  for (const next of ['--json', '-h']) {
-    assert.is(
-      usageError('config', 'check', '-c', next),
-      `--config needs a value: FILE. If "${next}" is the value, use "--config=${next}" [config check]`,
+test('a short option is never joined to its value or to another option', async () => {
+  for (const joined of ['-out', '-oa.crt', '-hV']) {
+    assert.match(
+      await usageError('cert', 'create', 'a', joined, 'b'),
+      `unknown option "${joined}"`,
     );
   }
-  assert.is(usageError('init', '--force=yes'), '--force does not take a value [init]');
+});
+
+test('an option is never taken for the value of the one before it', async () => {
+  for (const { words, options } of COMMANDS) {
+    for (const { name } of options.filter(({ value }) => value !== undefined)) {
+      for (const next of ['--dry-run', '--dry-rnu', '--config=x', '-c', '-V', '--', '']) {
+        assert.match(await usageError(...words, `--${name}`, next), `--${name} needs a value`);
+      }
+    }
+  }
+  const inline = await run('cert', 'create', '--out=--dry-run');
+  assert.equal(inline, ['cert create', ['out', '--dry-run']]);
+});
+
+test('a list keeps its order, however long it is', async () => {
+  const names = Array.from({ length: 200_000 }, (_, index) => `${index}.pem`);
+  const parsed = await parseCommandLine(['cert', 'import', ...names], COMMANDS);
+  assert.ok(parsed.kind === 'run' && parsed.values.get('PATH') === names.join('\0'));
+  const repeated = await run('cert', 'sign', '--name', 'b', '--name=a', 'x');
+  assert.equal(repeated, ['cert sign', ['name', 'b\0a'], ['CSR', 'x']]);
+});
+
+test('an incomplete command is reported', async () => {
+  assert.is(await usageError(), 'missing command []');
+  assert.is(await usageError('config'), 'missing command [config]');
+  assert.is(await usageError('config', '--json'), 'missing command [config]');
+});
+
+test('an incomplete option is reported', async () => {
+  assert.is(await usageError('serve', '--config'), '--config needs a value: FILE [serve]');
+  assert.is(await usageError('serve', '--config='), '--config needs a value: FILE [serve]');
+  for (const next of ['--json', '-h']) {
+    assert.is(
+      await usageError('config', 'check', '-c', next),
+      `--config needs a value: FILE; if "${next}" is the value, use "--config=${next}" [config check]`,
+    );
+  }
+  assert.match(await usageError('init', '--force=no'), "unknown option '--force=no'");
   assert.is(
-    usageError('serve', '-c', 'a', '--config', 'b'),
+    await usageError('serve', '-c', 'a', '--config', 'b'),
     '--config was given more than once [serve]',
   );
-  assert.is(
-    usageError('serve', 'akamu.toml'),
-    '"serve" does not take the argument "akamu.toml"; did you mean "--config akamu.toml"? [serve]',
-  );
+  assert.match(await usageError('serve', 'akamu.toml'), /^too many arguments.*: akamu.toml/);
 });
 
-test('arguments cannot inject terminal escape sequences', () => {
-  const output = usageError('\u001b[31m\u009b\u202e');
-  assert.equal(output.match(/[\p{Cc}\p{Cf}]/gu), null);
+test('arguments cannot inject terminal escape sequences', async () => {
+  const text = '\u001b[31m\u009b\u202e\n';
+  for (const args of [
+    [text],
+    ['serve', text],
+    ['serve', `--${text}`],
+    ['init', `--force=${text}`],
+  ]) {
+    assert.equal((await usageError(...args)).match(/[\p{Cc}\p{Cf}]/gu), null);
+  }
 });
 
-test('options may come before, between and after the words of a command', () => {
+test('options may come before, between and after the words of a command', async () => {
   const expected = ['config check', ['json', true], ['config', 'x']];
-  assert.equal(run('config', 'check', '--json', '--config', 'x'), expected);
-  assert.equal(run('config', '--json', 'check', '--config', 'x'), expected);
-  assert.equal(run('--json', '-c=x', 'config', 'check'), expected);
+  assert.equal(await run('config', 'check', '--json', '--config', 'x'), expected);
+  assert.equal(await run('config', '--json', 'check', '--config', 'x'), expected);
+  assert.equal(await run('--json', '-c', 'x', 'config', 'check'), expected);
 });
 
-test('help and version are available at every level', () => {
-  assert.equal(parse('--help'), { kind: 'help', words: [] });
-  assert.equal(parse('config', '-h'), { kind: 'help', words: ['config'] });
-  assert.equal(parse('config', 'check', '--json', '--help'), {
+test('help and version are available at every level', async () => {
+  assert.equal(await parse('--help'), { kind: 'help', words: [] });
+  assert.equal(await parse('config', '-h'), { kind: 'help', words: ['config'] });
+  assert.equal(await parse('config', 'check', '--json', '--help'), {
     kind: 'help',
     words: ['config', 'check'],
   });
-  assert.equal(parse('help', 'config'), { kind: 'help', words: ['config'] });
-  assert.equal(parse('help'), { kind: 'help', words: [] });
-  assert.equal(parse('-V'), { kind: 'version' });
-  assert.equal(parse('serve', '--version'), { kind: 'version' });
-  assert.equal(parse('version'), { kind: 'version' });
-  assert.equal(parse('sim', '--version'), { kind: 'version' });
+  assert.equal(await parse('help', 'config'), { kind: 'help', words: ['config'] });
+  assert.equal(await parse('help'), { kind: 'help', words: [] });
+  assert.equal(await parse('-V'), { kind: 'version' });
+  assert.equal(await parse('serve', '--version'), { kind: 'version' });
+  assert.equal(await parse('version'), { kind: 'version' });
+  assert.equal(await parse('sim', '--version'), { kind: 'version' });
   for (const args of [
     ['help', 'revoke'],
     ['revoke', '--help'],
     ['--help', 'revoke', 'ab'],
   ]) {
-    assert.equal(parse(...args), { kind: 'help', words: ['revoke'] });
+    assert.equal(await parse(...args), { kind: 'help', words: ['revoke'] });
   }
-  assert.equal(parse('config', 'help'), { kind: 'help', words: ['config'] });
+  assert.equal(await parse('config', 'help'), { kind: 'help', words: ['config'] });
 });
 
-test('the simulator reads its own arguments, and only those', () => {
-  const parsed = parse('sim', '--seed', '42', '--help');
+test('the simulator reads its own arguments, and only those', async () => {
+  const parsed = await parse('sim', '--seed', '42', '--help');
   assert.equal(parsed.kind === 'run' && parsed.rest, ['--seed', '42', '--help']);
-  assert.is(usageError('-c', 'x', 'sim', '--seed', '42'), '"sim" has no option "--config" [sim]');
-  assert.equal(parse('help', 'sim'), { kind: 'help', words: ['sim'] });
+  assert.is(await usageError('-c', 'x', 'sim', '--seed', '42'), "unknown option '-c' [sim]");
+  assert.equal(await parse('help', 'sim'), { kind: 'help', words: ['sim'] });
 });
 
 test('no command duplicates another or is a prefix of another', () => {
@@ -212,39 +202,42 @@ test('options with the same name agree on whether they take a value', () => {
   }
 });
 
-test('a missing positional argument is reported', () => {
-  assert.match(usageError('node', 'remove'), /^"node remove" needs ID: .* \[node remove\]$/);
-  assert.match(usageError('node', 'remove', '--config', 'x'), '"node remove" needs ID');
-  assert.match(usageError('node', 'remove', 'a', 'b'), 'does not take a second argument "b"');
-  assert.match(usageError('node', 'remove', '-x'), 'unknown option "-x"');
-  assert.match(usageError('revoke', ''), 'SERIAL is empty: Serial number in hex');
-  assert.match(usageError(''), 'unknown command ""');
+test('a missing positional argument is reported', async () => {
+  assert.match(
+    await usageError('node', 'remove'),
+    /^missing required argument 'ID': .* \[node remove\]$/,
+  );
+  assert.match(await usageError('node', 'remove', '--config', 'x'), "required argument 'ID'");
+  assert.match(await usageError('node', 'remove', 'a', 'b'), 'too many arguments');
+  assert.match(await usageError('node', 'remove', '-x'), 'unknown option "-x"');
+  assert.match(await usageError('revoke', ''), 'SERIAL is empty: Serial number in hex');
+  assert.match(await usageError(''), "unknown command ''");
 });
 
-test('a positional argument may come before, between or after the options', () => {
-  const expected = ['node remove', ['ID', 'a'], ['config', 'x']];
-  assert.equal(run('node', 'remove', 'a', '--config', 'x'), expected);
-  const sorted = [expected[0], expected[2], expected[1]];
-  assert.equal(run('node', 'remove', '--config', 'x', 'a'), sorted);
+test('a positional argument may come before, between or after the options', async () => {
+  const expected = ['node remove', ['config', 'x'], ['ID', 'a']];
+  assert.equal(await run('node', 'remove', 'a', '--config', 'x'), expected);
+  assert.equal(await run('node', 'remove', '--config', 'x', 'a'), expected);
 });
 
-test('an ID that looks like an option is parsed as an ID', () => {
+test('an ID that looks like an option is parsed as an ID', async () => {
   const id = `-${'a'.repeat(26)}`;
-  assert.equal(run('node', 'remove', id), ['node remove', ['ID', id]]);
-  assert.equal(run('node', 'remove', '--', '--config'), ['node remove', ['ID', '--config']]);
+  assert.equal(await run('node', 'remove', id), ['node remove', ['ID', id]]);
+  assert.equal(await run('node', 'remove', '--', '--config'), ['node remove', ['ID', '--config']]);
   const long = `--${'a'.repeat(25)}`;
-  assert.equal(run('account', 'deactivate', long), ['account deactivate', ['ID', long]]);
+  assert.equal(await run('account', 'deactivate', long), ['account deactivate', ['ID', long]]);
   for (const order of ['-cJx0Z3kq8Lw_1uYtR5nVg', '-h3AcJx0Z3kq8Lw_1uYtR5nVgQ']) {
-    assert.equal(run('order', 'show', order), ['order show', ['ID', order]]);
+    assert.equal(await run('order', 'show', order), ['order show', ['ID', order]]);
   }
-  assert.equal(run('eab', 'revoke', '-cJx0Z3kq8Lw'), ['eab revoke', ['KID', '-cJx0Z3kq8Lw']]);
-  assert.equal(run('cert', 'list', '--account', long), ['cert list', ['account', long]]);
+  assert.equal(await run('cert', 'list', '--account', long), ['cert list', ['account', long]]);
   for (const typo of ['--token-fiel', '--token_file', '--Token-file']) {
-    assert.match(usageError('eab', 'revoke', typo), /did you mean "--token-file"/);
-    assert.match(usageError('cert', 'list', typo), /did you mean "--token-file"/);
+    assert.match(await usageError('eab', 'revoke', typo), /did you mean "--token-file"/);
+    assert.match(await usageError('cert', 'list', typo), /did you mean "--token-file"/);
   }
-  const other = 'unknown option "-kid1". If this is the KID, put -- before it [eab revoke]';
-  assert.is(usageError('eab', 'revoke', '-kid1'), other);
+  for (const kid of ['-cJx0Z3kq8Lw', '-VJx0Z3kq8Lw', '--Jx0Z3kq8Lw']) {
+    assert.match(await usageError('eab', 'revoke', kid), 'if it is an argument, put -- before it');
+    assert.equal(await run('eab', 'revoke', '--', kid), ['eab revoke', ['KID', kid]]);
+  }
 });
 
 test.run();

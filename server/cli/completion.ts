@@ -4,8 +4,8 @@
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/printable.ts';
-import { type Command, UsageError } from './command.ts';
-import { GLOBAL_OPTIONS, nextWords } from './command-line.ts';
+import { type Command, commandsBelow, nextWords, UsageError } from './command.ts';
+import { GLOBAL_OPTIONS } from './options.ts';
 import { type CompletionPoint, SHELLS, type Shell } from './shells.ts';
 
 /** Takes the table lazily, because the table contains this handler. */
@@ -35,8 +35,7 @@ function completionPoints(commands: readonly Command[]): readonly CompletionPoin
   const groups = called.map((text): CompletionPoint => {
     const words = text === '' ? [] : text.split(' ');
     const next = nextWords(words, commands).map((word) => {
-      const full = [...words, word].join(' ');
-      const below = commands.filter((each) => `${each.words.join(' ')} `.startsWith(`${full} `));
+      const below = commandsBelow([...words, word], commands);
       const summary = below.length === 1 ? below[0]!.summary : below.map(lastWord).join(' ');
       return { word, doc: summary };
     });

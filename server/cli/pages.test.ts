@@ -36,25 +36,28 @@ function argumentsOf(line: string): readonly string[] {
   return own.map((word) => word.replaceAll(/["']/g, ''));
 }
 
-test('every command in the docs is valid', () => {
+test('every command in the docs is valid', async () => {
   const shown = TEXTS.flatMap(([page, text]) => {
     const lines = blocksOf(text, 'sh').flatMap((block) => {
-      return block.replaceAll(/\\\n\s*/g, '').split('\n');
+      const joined = block.replaceAll(/\\\n\s*/g, '');
+      return joined.split('\n').map((line) => line.replace(/^\s*(?:sudo )?/, ''));
     });
     const inline = [...text.matchAll(/`(akamu [^`]+)`/g)].map((match) => match[1]!);
     return [...lines, ...inline].flatMap((line) => {
       return line.startsWith('akamu ') && !PLACEHOLDERS.test(line.replace(/#.*/, ''))
-        ? [[page, line]]
+        ? [{ page, line, isInline: !lines.includes(line) }]
         : [];
     });
   });
   assert.ok(shown.length > 100, 'they were found');
-  const wrong = shown.flatMap(([page, line]) => {
-    const parsed = parseCommandLine(argumentsOf(line!).slice(1), COMMANDS);
-    // A command mentioned in a sentence may omit its argument.
-    const isWrong = parsed.kind === 'mistake' && !/ needs /.test(parsed.error.message);
-    return isWrong ? [`${page}: ${line}: ${parsed.error.message}`] : [];
-  });
+  const wrong: string[] = [];
+  for (const { page, line, isInline } of shown) {
+    const parsed = await parseCommandLine(argumentsOf(line).slice(1), COMMANDS);
+    if (parsed.kind !== 'mistake') continue;
+    // A command mentioned in a sentence may be incomplete.
+    if (!isInline || !/^missing | needs a value/.test(parsed.error.message))
+      wrong.push(`${page}: ${line}: ${parsed.error.message}`);
+  }
   assert.equal(wrong, []);
 });
 

@@ -24,7 +24,7 @@ const RELEASED: readonly (readonly [called: string, about: string, options: stri
 ];
 
 for (const [called, about, options] of RELEASED) {
-  test(`akamu ${called} is still accepted as released`, () => {
+  test(`akamu ${called} is still accepted as released`, async () => {
     const words = called.split(' ');
     const given = [about, options].flatMap((text) => text.split(' ').filter((word) => word !== ''));
     const expected = given.map((word) => {
@@ -36,7 +36,7 @@ for (const [called, about, options] of RELEASED) {
         [...words, ...given, ...config],
         [...words, ...config, ...given],
       ]) {
-        const parsed = parseCommandLine(args, COMMANDS);
+        const parsed = await parseCommandLine(args, COMMANDS);
         if (parsed.kind !== 'run') throw new Error(`${args.join(' ')}: ${JSON.stringify(parsed)}`);
         const values = [...parsed.values].map(([name, value]) => {
           return name === parsed.command.argument?.name ? value : `${name} ${value}`;

@@ -33,8 +33,9 @@ function akamu(
 }
 
 function calledAs({ words, argument }: (typeof COMMANDS)[number]): string {
-  const about = argument ? [argument.name + (argument.isList ? '...' : '')] : [];
-  return ['akamu', ...words, ...(argument?.isOptional ? [`[${about}]`] : about)].join(' ');
+  const name = argument && argument.name + (argument.isList ? '...' : '');
+  const about = name === undefined ? [] : [argument?.isOptional ? `[${name}]` : `<${name}>`];
+  return ['akamu', ...words, '[options]', ...about].join(' ');
 }
 
 test('a command that writes a file refuses a stream, and creates nothing', async () => {
@@ -85,29 +86,29 @@ test('errors are wrapped on a terminal only, and a command to copy stays on one 
 });
 
 test('a usage error exits with 2, goes to stderr and points to the help', async () => {
-  assert.equal(await akamu(['config', 'chekc']), {
+  assert.equal(await akamu(['config', 'check', '--jsno']), {
     code: 2,
     out: '',
-    err: `Usage: akamu config COMMAND [OPTIONS]
-Help:  akamu config --help
+    err: `Usage: akamu config check [options]
+Help:  akamu config check --help
 
-akamu config: error: unknown command "chekc" for "config"; did you mean "check"?
+akamu config check: error: unknown option "--jsno"; did you mean "--json"?
 `,
   });
 });
 
-test('a missing command prints the available commands, followed by the error', async () => {
+test('a missing or unknown command prints the available commands, followed by the error', async () => {
   const alone = await akamu([]);
   assert.equal([alone.code, alone.out], [2, '']);
   assert.match(
     alone.err,
-    /^Usage: akamu COMMAND \[OPTIONS\]\n[\s\S]*\n\nakamu: error: no command given\n$/,
+    /^Usage: akamu \[options\] \[command\]\n[\s\S]*\n\nakamu: error: missing command\n$/,
   );
   assert.match(alone.err, (await akamu(['--help'])).out.trim());
-  const half = await akamu(['node']);
+  const half = await akamu(['node', 'drop']);
   assert.match(
     half.err,
-    /\n {2}node identity [\s\S]*\nakamu node: error: "node" needs a subcommand\n$/,
+    /\n {2}node identity [\s\S]*\nakamu node: error: unknown command 'drop'\n$/,
   );
 });
 
@@ -297,13 +298,16 @@ test('help shows every command and every option, within 80 columns', async () =>
   for (const command of COMMANDS) {
     assert.match(top.out, new RegExp(`^  ${command.words.join(' [^:]*?\\b')}\\b`, 'm'));
     const help = await akamu(['help', ...command.words]);
-    assert.match(help.out, `Usage: ${calledAs(command)} [OPTIONS]\n`);
+    assert.match(help.out, `Usage: ${calledAs(command)}\n`);
     if (command.argument !== undefined)
       assert.match(help.out.replace(/\s+/g, ' '), command.argument.doc);
     for (const { name } of command.options) assert.match(help.out, `--${name}`);
     assert.ok(help.out.split('\n').every((line) => line.length <= 80));
   }
-  assert.match((await akamu(['config', '--help'])).out, 'Usage: akamu config COMMAND [OPTIONS]\n');
+  assert.match(
+    (await akamu(['config', '--help'])).out,
+    'Usage: akamu config [options] [command]\n',
+  );
 });
 
 test('help lists `ca create` among the first steps, and first among the CA commands', async () => {

@@ -13,14 +13,15 @@ import {
   type Context,
   EXIT,
   type ExitCode,
+  findCommand,
   InvalidConfig,
   type Invocation,
   type OptionValues,
   textOption,
   UsageError,
 } from './command.ts';
-import { type CommandLine, findCommand, parseCommandLine } from './command-line.ts';
-import { helpText, usageOf } from './help.ts';
+import { type CommandLine, parseCommandLine } from './command-line.ts';
+import { helpText } from './help.ts';
 import { painter } from './layout.ts';
 import { SERVER_CONFIG } from './options.ts';
 import { callsNodeByUrl } from './remote.ts';
@@ -35,16 +36,16 @@ export async function runCommandLine(
   context: Context,
   commands: readonly Command[],
 ): Promise<ExitCode> {
-  const parsed = parseCommandLine(args, commands);
+  const parsed = await parseCommandLine(args, commands);
   switch (parsed.kind) {
     case 'help':
-      context.print(helpText(parsed.words, commands, painter(context.hasColors.print)));
+      context.print(await helpText(parsed.words, commands, painter(context.hasColors.print)));
       return EXIT.ok;
     case 'version':
       context.print(`akamu ${context.version}\n`);
       return EXIT.ok;
     case 'mistake':
-      context.stderr(usageErrorText(parsed, commands, context));
+      context.stderr(await usageErrorText(parsed, commands, context));
       return EXIT.usage;
     case 'run':
       return runCommand(parsed, context);
@@ -52,17 +53,14 @@ export async function runCommandLine(
 }
 
 /** The error comes last, where the user looks first. Any list of commands goes above it. */
-function usageErrorText(
+async function usageErrorText(
   { words, error }: CommandLine & { readonly kind: 'mistake' },
   commands: readonly Command[],
   context: Context,
-): string {
-  const paint = painter(context.hasColors.stderr);
-  const isLost = error.fix === undefined && findCommand(words, commands) === undefined;
-  const help = isLost
-    ? helpText(words, commands, paint)
-    : `Usage: ${usageOf(words, commands)}\nHelp:  ${['akamu', ...words, '--help'].join(' ')}\n`;
-  return `${help}\n${errorText(words, error, context)}`;
+): Promise<string> {
+  const help = await helpText(words, commands, painter(context.hasColors.stderr));
+  const usage = `${help.split('\n', 1)}\nHelp:  akamu ${words.join(' ')} --help\n`;
+  return `${findCommand(words, commands) ? usage : help}\n${errorText(words, error, context)}`;
 }
 
 function errorText(words: readonly string[], error: unknown, context: Context): string {

@@ -3,7 +3,7 @@
 // word, other options are skipped, and the remaining words name the command.
 // Invariant: all text from the command table is quoted.
 
-import type { Option } from './command.ts';
+import { type Option, spellings } from './command.ts';
 
 /** A completion position and its candidates. */
 export interface CompletionPoint {
@@ -157,10 +157,6 @@ function about(doc: string): string {
 function valued(points: readonly CompletionPoint[]): readonly Option[] {
   const options = points.flatMap((point) => point.options).filter(({ value }) => value);
   return [...new Map(options.map((option) => [option.name, option])).values()];
-}
-
-function spellings({ name, short }: Option): readonly string[] {
-  return short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`];
 }
 
 function choices({ choices: known = [] }: Option): string {

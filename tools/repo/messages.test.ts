@@ -29,16 +29,17 @@ const NOT_FIXES = [
   '; --ca default selects',
 ];
 
-function parseErrors({ where, role, texts }: Message): readonly string[] {
-  return texts
+async function parseErrors({ where, role, texts }: Message): Promise<readonly string[]> {
+  const lines = texts
     .filter((text) => !NOT_MESSAGES.test(`${where} ${role} ${text}`))
-    .flatMap((text) => {
+    .map((text) => {
       const filled = text
         .replace(/(?<= )«program»/g, 'akamu')
         .replace(PIECE, '')
         .replace(HOLE, 'VALUE');
-      return commandErrors(role === 'command' ? `run: ${filled}` : filled);
+      return role === 'command' ? `run: ${filled}` : filled;
     });
+  return commandErrors(lines.join('\n'));
 }
 
 function unquotedValues({ where, role, texts }: Message): readonly string[] {
@@ -75,11 +76,16 @@ for (const [title, check, samples] of [
   ['no command ends in punctuation', punctuatedCommands, ["f({ command: 'akamu reload)' })"]],
   ['no fix is joined into a problem', joinedFixes, ["new CaError('it is bent; straighten it')"]],
 ] as const) {
-  test(title, () => {
+  test(title, async () => {
+    const errorsIn = async (messages: readonly Message[]): Promise<readonly string[]> => {
+      const found: string[] = [];
+      for (const each of messages)
+        found.push(...(await check(each)).map((text) => `${each.where}: ${text}`));
+      return found;
+    };
     for (const sample of samples)
-      assert.is(messagesIn('sample.ts', sample).flatMap(check).length, 1, sample);
-    const found = MESSAGES.flatMap((each) => check(each).map((text) => `${each.where}: ${text}`));
-    assert.equal([...new Set(found)], []);
+      assert.is((await errorsIn(messagesIn('sample.ts', sample))).length, 1, sample);
+    assert.equal([...new Set(await errorsIn(MESSAGES))], []);
   });
 }
 

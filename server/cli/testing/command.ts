@@ -50,7 +50,7 @@ export async function runCommand(
     },
   };
   const code = await runCommandLine(args, fullContext, COMMANDS);
-  assert.equal(commandErrors(err), [], 'every command in a message must parse');
+  assert.equal(await commandErrors(err), [], 'every command in a message must parse');
   return { code, out, err };
 }
 

@@ -1,7 +1,8 @@
 // Finds each `akamu …` in a message, and checks it with the real parser.
 
 import { COMMANDS } from '../../commands.ts';
-import { findCommand, nextWords, parseCommandLine } from '../command-line.ts';
+import { findCommand, nextWords } from '../command.ts';
+import { parseCommandLine } from '../command-line.ts';
 
 /** The program's name at the start of a command, and not in a path or as the name of a user. */
 const PROGRAM = /(?<=^|[\s(`"])akamu (?=[a-z-])/g;
@@ -16,20 +17,19 @@ const OPERATOR = /^(?:[#|&<>(]|\d>)/;
 const END_OF_CLAUSE = /[,;.:)`"]+$/;
 
 /** The parser's error for each command in `text` that it rejects. */
-export function commandErrors(text: string): readonly string[] {
-  return text
-    .split('\n')
-    .filter((line) => !NOT_ADVICE.test(line))
-    .flatMap((line) => {
-      return [...line.matchAll(PROGRAM)].flatMap(({ 0: program, index }) => {
-        const rest = line.slice(index + program.length);
-        if (NOUN.test(rest)) return [];
-        const words = clauseOf(rest);
-        const args = INTRODUCTION.test(line.slice(0, index)) ? words : mentionIn(words);
-        const parsed = parseCommandLine(args, COMMANDS);
-        return parsed.kind === 'mistake' ? `${line.trim()} (${parsed.error.problem})` : [];
-      });
-    });
+export async function commandErrors(text: string): Promise<readonly string[]> {
+  const errors: string[] = [];
+  for (const line of text.split('\n').filter((each) => !NOT_ADVICE.test(each))) {
+    for (const { 0: program, index } of line.matchAll(PROGRAM)) {
+      const rest = line.slice(index + program.length);
+      if (NOUN.test(rest)) continue;
+      const words = clauseOf(rest);
+      const args = INTRODUCTION.test(line.slice(0, index)) ? words : mentionIn(words);
+      const parsed = await parseCommandLine(args, COMMANDS);
+      if (parsed.kind === 'mistake') errors.push(`${line.trim()} (${parsed.error.problem})`);
+    }
+  }
+  return errors;
 }
 
 /** The words up to punctuation or a shell operator, without their quotes. */

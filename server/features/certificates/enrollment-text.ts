@@ -1,7 +1,7 @@
 // What commands and pages say about a device, a workload or a person that has enrolled without ACME.
 
 import type { Enrollment } from '../../../core/features/acme/records/enrolled.ts';
-import { shellWord } from '../../../io/printable.ts';
+import { shellOperand, shellWord } from '../../../io/printable.ts';
 import type { Device, Enrolled, WorkloadAccess } from './queries/devices.ts';
 
 const ENROLLMENT_TEXTS: Record<Enrollment, string> = {
@@ -43,7 +43,7 @@ function deviceAccess(device: Device): string {
   }
   const state = 'The device can no longer renew over EST';
   if (!canEnrollOthers) return `${state}, or enroll with its EAB key.`;
-  const next = `To stop that, and the renewals of all of that key's devices, run: akamu eab revoke ${shellWord(eabKey)}`;
+  const next = `To stop that, and the renewals of all of that key's devices, run: akamu eab revoke ${shellOperand(eabKey)}`;
   return `${state}, but the shared EAB key ${eabKey} can still enroll any other set of names. ${next}`;
 }
 
