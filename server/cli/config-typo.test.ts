@@ -1,59 +1,34 @@
-// Which commands go on if the config file has a typo.
+// An error in the config file stops a command.
 
 import { writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
-import { type CommandRun, runCommand } from './testing/command.ts';
+import { runExpecting } from './testing/command.ts';
 
-const directory = tempDir();
-const socket = join(directory, 'admin.sock');
-const file = join(directory, 'akamu.toml');
-const out = join(directory, 'out');
-writeFileSync(
-  file,
-  `[admin]\nlisten_addr = "unix:${socket}"\n[server]\nvalidation_netwroks = []\n`,
-);
-
-function akamu(line: string): Promise<CommandRun> {
-  return runCommand([...line.split(' '), '--config', file]);
-}
-
-test('a command that only calls the node warns once on stderr, and calls it', async () => {
-  const body = { serial: 'ab', names: [], reason: 0, revokedMs: 0, changed: false };
-  const server = createServer((_, reply) => reply.end(JSON.stringify(body)));
-  await new Promise<void>((resolve) => server.listen(socket, resolve));
-  try {
-    for (const line of ['cert revoke ab', 'ready', 'node identity']) {
-      const { code, out, err } = await akamu(`${line} --json`);
-      assert.is(code, 0, err);
-      assert.ok(JSON.parse(out));
-      assert.is(err.match(/akamu\.toml:4:1: warning: unknown key/g)?.length, 1, err);
-    }
-  } finally {
-    await new Promise((resolve) => server.close(resolve));
-  }
-});
-
-test('a command that acts on the settings refuses', async () => {
+test('a typo in the config file stops a command, which shows the line', async () => {
+  const directory = tempDir();
+  const file = join(directory, 'akamu.toml');
+  const admin = `[admin]\nlisten_addr = "unix:${join(directory, 'admin.sock')}"\n`;
+  writeFileSync(file, `${admin}[server]\nvalidation_netwroks = []\n`);
   for (const line of [
+    'cert revoke ab',
+    'ready',
+    'node identity',
     'serve',
     'config check',
     'reload',
-    `backup ${out}`,
+    `backup ${join(directory, 'out')}`,
     'cluster mark',
     'cluster balancer nginx',
     'ca renew',
     'ca encrypt',
     'log create',
-    // The node is down, so it would open the database.
-    'node identity',
   ]) {
-    const { code, err } = await akamu(line);
-    assert.is(code, 1, line);
-    assert.match(err, 'error: unknown key "validation_netwroks"', line);
+    const { err } = await runExpecting(1, [...line.split(' '), '--config', file]);
+    assert.match(err, 'akamu.toml:4:1: error: unknown key "validation_netwroks"', line);
+    assert.match(err, 'validation_netwroks = []', line);
   }
 });
 

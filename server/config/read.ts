@@ -5,7 +5,6 @@
 
 import { parse, TomlError } from 'smol-toml';
 import { quote } from '../../io/printable.ts';
-import { CALL_SETTINGS, mayAffectCalls } from './call-settings.ts';
 import { checkValue, isTable, tomlType } from './check.ts';
 import type { Config, ExternalSecret, Schema } from './config.ts';
 import { DiagnosticLocator } from './diagnostic-locator.ts';
@@ -33,8 +32,7 @@ const SHOWN_TO_FIX = 200;
 export type ConfigResult =
   /** `ignored`: warnings about keys that have no effect. */
   | { readonly ok: true; readonly config: Config; readonly ignored: readonly Diagnostic[] }
-  /** `callConfig`: present if the errors come from typos that cannot affect a call to the node. */
-  | { readonly ok: false; readonly errors: readonly ConfigError[]; readonly callConfig?: Config };
+  | { readonly ok: false; readonly errors: readonly ConfigError[] };
 
 export function readConfig(
   schema: Schema,
@@ -72,14 +70,7 @@ export function readConfig(
     ...wrong.map((each) => locator.toDiagnostic(each)),
   ];
   if (diagnostics.length === 0) return { ok: true, config, ignored: rust.warnings };
-  // A typo leaves a setting out, so it may also be why one is missing, or a constraint fails.
-  const allowsCalls =
-    rust.errors.length === 0 &&
-    invalid.some((each) => reader.typos.has(each)) &&
-    invalid.every((each) => reader.typos.has(each) || reader.missing.has(each)) &&
-    !wrong.some((each) => touches(each, CALL_SETTINGS));
-  const errors = locator.toErrors(diagnostics);
-  return { ok: false, errors, ...(allowsCalls && { callConfig: config }) };
+  return { ok: false, errors: locator.toErrors(diagnostics) };
 }
 
 type Parsed =
@@ -105,10 +96,6 @@ class SectionReader {
   readonly externalSecrets: ExternalSecret[] = [];
   /** Settings whose value is a stand-in: invalid ones, and secrets that the caller did not request. */
   readonly standIns: Path[] = [];
-  /** The diagnostics for unknown keys that cannot affect a call to the node. */
-  readonly typos = new Set<Diagnostic>();
-  /** The diagnostics for missing keys. */
-  readonly missing = new Set<Diagnostic>();
   readonly #root: SettingTable;
   readonly #wanted: WantedSecrets;
 
@@ -127,9 +114,7 @@ class SectionReader {
     for (const key of Object.keys(table)) {
       if (Object.hasOwn(keys, key)) continue;
       const unknown = describeUnknownKey(this.#root, key, table[key], keys, label);
-      const diagnostic = this.#report([...path, key], 'key', unknown);
-      if (!mayAffectCalls(this.#root, diagnostic.path, table[key], keys))
-        this.typos.add(diagnostic);
+      this.#report([...path, key], 'key', unknown);
     }
     const fields: Record<string, unknown> = {};
     for (const [key, setting] of Object.entries(keys)) {
@@ -147,7 +132,7 @@ class SectionReader {
       if (setting.required === true) {
         const message = `${label} is missing ${key}`;
         const fix = `add ${key} = ${tomlText(setting.example!)}`;
-        this.missing.add(this.#report(path.slice(0, -1), 'key', { message, fix }));
+        this.#report(path.slice(0, -1), 'key', { message, fix });
       }
       return internal(setting, setting.default ?? (setting.required ? setting.example : undefined));
     }
@@ -266,10 +251,8 @@ class SectionReader {
     path: Path,
     at: 'key' | 'value',
     { message, fix }: Omit<Diagnostic, 'path' | 'at'>,
-  ): Diagnostic {
-    const diagnostic = { path, at, message, fix };
-    this.diagnostics.push(diagnostic);
-    return diagnostic;
+  ): void {
+    this.diagnostics.push({ path, at, message, fix });
   }
 }
 

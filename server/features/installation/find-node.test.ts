@@ -58,12 +58,6 @@ test("the service's database is no trial outside its directory either", async ()
   assert.is(await foundConfig(), config);
 });
 
-test("a typo in the service's config does not hide its directory", async () => {
-  put({ [config]: '[server]\nvalidation_netwroks = []' });
-  await find('status');
-  assert.is(process.cwd(), state);
-});
-
 test("a former mount point in a container's volume does not hide the config file", async () => {
   enter(state, { 'akamu.toml': '' });
   assert.is(await foundConfig(), config);

@@ -43,7 +43,7 @@ import { generationOnDisk, latestGeneration } from '../../../ca/history/key-hist
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { paragraphs } from '../../../cli/layout.ts';
-import { findServerStrictly, warn, warnIfGiven } from '../../../cli/server-command.ts';
+import { findServer, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import { implausibleClockError } from '../../../host/build-date.ts';
 import { certifiedUrl, hostOf } from '../addresses.ts';
 import { waitingText } from '../checks.ts';
@@ -99,7 +99,7 @@ const LACKS_KEY = {
 };
 
 export async function selectCa(values: OptionValues, context: Context): Promise<CaCommand> {
-  const config = await findServerStrictly(values, context);
+  const config = await findServer(values, context);
   const id = textOption(values, 'ca');
   const ca = config.ca.find((each) => (id === undefined ? each.isDefault : each.id === id));
   if (ca === undefined) throw new AdminFailure(`no CA with the ID "${id}" in the config file`);

@@ -5,7 +5,7 @@ import { withDetails } from '../../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
-import { findServerStrictly, warn } from '../../../cli/server-command.ts';
+import { findServer, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { caddy, haproxy, layoutOf, nginx } from '../setup/balancer.ts';
 import { type ResolvedHost, resolveCluster, resolveListed } from '../setup/node-addresses.ts';
@@ -17,7 +17,7 @@ export async function printBalancer(values: OptionValues, context: Context): Pro
   if (render === undefined) {
     throw new UsageError({ problem: 'unknown program', fix: 'use haproxy, nginx or caddy' });
   }
-  const config = await findServerStrictly(values, context);
+  const config = await findServer(values, context);
   const listed = textOption(values, 'nodes');
   const resolved = await (listed === undefined
     ? knownHosts(config)

@@ -13,7 +13,6 @@ import {
   type Context,
   EXIT,
   type ExitCode,
-  InvalidConfig,
   type OptionValues,
   textOption,
 } from '../../../cli/command.ts';
@@ -35,7 +34,6 @@ export async function showIdentity(values: OptionValues, context: Context): Prom
   const config = await findServer(values, context);
   const descriptor = await callRoute(config, 'GET /admin/gossip/identity', {}).catch((error) => {
     if (!(error instanceof AdminFailure && error.isDown)) throw error;
-    if (config.configErrors !== undefined) throw new InvalidConfig(config.configErrors);
     return storedDescriptor({ ...config, ...withDatabaseSecrets(config, values) });
   });
   show(values, context, descriptor, pageOf);

@@ -12,7 +12,7 @@ import { shellWord } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import type { Context, OptionValues } from '../../../cli/command.ts';
 import { requireThisHost } from '../../../cli/remote.ts';
-import { findServerStrictly, show } from '../../../cli/server-command.ts';
+import { findServer, show } from '../../../cli/server-command.ts';
 import { BACKUP_DUE } from '../../ca/cli/backup-due.ts';
 import { makeLogKey } from '../key-file.ts';
 import { logKeyFile } from '../settings.ts';
@@ -20,7 +20,7 @@ import { votesFile } from '../vote-file.ts';
 
 export async function createLog(values: OptionValues, context: Context): Promise<void> {
   requireThisHost(values, context.env);
-  const config = await findServerStrictly(values, context);
+  const config = await findServer(values, context);
   if (config.gossip === undefined) {
     throw new OperatorError({
       problem: 'in single-node mode the server creates the key automatically',

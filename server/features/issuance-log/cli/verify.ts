@@ -15,7 +15,7 @@ import { shellWord, truncateList } from '../../../../io/printable.ts';
 import { readCertFile } from '../../../ca/files/read.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
-import { findServerStrictly, show } from '../../../cli/server-command.ts';
+import { findServer, show } from '../../../cli/server-command.ts';
 import {
   type AuditOptions,
   auditLog,
@@ -55,7 +55,7 @@ const GRACE_INTERVALS = 2;
 const GRACE_MS = 3_600_000 + 300_000;
 
 export async function verifyLog(values: OptionValues, context: Context): Promise<void> {
-  const config = values.has('config') ? await findServerStrictly(values, context) : undefined;
+  const config = values.has('config') ? await findServer(values, context) : undefined;
   const anchor = anchorFile(values, context);
   const authority = readAnchor(anchor);
   const file = `${anchor}.seen`;
