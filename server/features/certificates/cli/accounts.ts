@@ -26,6 +26,7 @@ import { ACCOUNT_QUERY, EAB_KEY_BODY, ORDER_QUERY } from '../api/parameters.ts';
 import { accessLines, enrollmentText } from '../enrollment-text.ts';
 import type { AccountItem } from '../queries/accounts.ts';
 import type { BindingItem } from '../queries/eab-keys.ts';
+import { checkNameOptions } from './filters.ts';
 
 const ORDER_TITLES = ['ID', 'CREATED', 'STATE', 'NAMES'];
 /** Why an order is invalid if nothing failed. */
@@ -49,6 +50,7 @@ function holderText({ contact, enrollment, workload, person, binding }: AccountI
 
 export async function listOrders(values: OptionValues, context: Context): Promise<void> {
   const query = readRouteOptions(ORDER_QUERY, values);
+  checkNameOptions(values);
   const found = await search(values, context, 'GET /admin/orders', query);
   if (found.items.length === 0 && !values.has('json'))
     context.stderr('a denied request creates no order; see: akamu audit list --type denied\n');

@@ -35,7 +35,7 @@ import type { CertificateDetails, CertificateItem } from '../queries/certificate
 import { findName } from '../queries/exact-name.ts';
 import { exactNameOption, shownNames } from '../queries/names.ts';
 import { revocationText } from '../recall-text.ts';
-import { warnAboutFilters } from './filters.ts';
+import { checkNameOptions, warnAboutFilters } from './filters.ts';
 import { certificateNamedBy, fetchCertificate, mayMeanFile, serialFrom } from './serial.ts';
 
 export const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
@@ -144,10 +144,12 @@ export function queryOf(values: OptionValues): Query {
   }
   if (values.has('name') && values.has('exact-name'))
     throw new UsageError('give either --name or --exact-name, not both');
+  const filters = readRouteOptions(CERTIFICATE_QUERY, values);
+  checkNameOptions(values);
   const nowMs = Date.now();
   const at = (ms: number): string => new Date(ms).toISOString();
   return {
-    ...readRouteOptions(CERTIFICATE_QUERY, values),
+    ...filters,
     serial,
     ...(within !== undefined && {
       endsAfter: at(nowMs),

@@ -4,13 +4,13 @@
 import type { Explanation } from '../../../../core/lib/explanation.ts';
 import { printable, quote } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
-import { type Context, UsageError } from '../../../cli/command.ts';
+import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { routeOptions } from '../../../cli/route-options.ts';
 import { fetchPages } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
 import { CERTIFICATE_QUERY, type Query } from '../api/parameters.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
-import { AS_SHARED_NAME, exactNameOption } from '../queries/names.ts';
+import { AS_SHARED_NAME, exactNameOption, isBareType } from '../queries/names.ts';
 
 const TEXT_FILTERS = [
   'name',
@@ -25,6 +25,14 @@ const TEXT_FILTERS = [
 ] as const;
 const REVERSED = '--issued-after is later than --issued-before';
 const LIST_CAS = { fix: 'list the CAs with', command: 'akamu ca show' };
+
+/** The server refuses these too, but its response is not a usage error. */
+export function checkNameOptions(values: OptionValues): void {
+  for (const name of ['name', 'exact-name']) {
+    if (isBareType(textOption(values, name)?.trim()))
+      throw new UsageError({ problem: `--${name} has a type but no name`, fix: 'add the name' });
+  }
+}
 
 /** Rejects a filter that matches no certificate of any period, unless it names a CA or an account. */
 export async function checkFilters(server: AdminServer, query: Query): Promise<void> {

@@ -27,10 +27,12 @@ export function withoutType(text: string): string {
 /** `readQuery` refuses a blank filter, but cannot tell that `dns:` or `CN=" "` is one. */
 export function refuseBareTypes(query: { readonly name?: string; readonly exactName?: string }) {
   for (const filter of ['name', 'exactName'] as const) {
-    const text = query[filter];
-    if (text !== undefined && [splitPrefix(text).rest, withoutType(text)].some(isBlank))
-      throw badField(filter, 'has a type but no name', 'add the name');
+    if (isBareType(query[filter])) throw badField(filter, 'has a type but no name', 'add the name');
   }
+}
+
+export function isBareType(text: string | undefined): boolean {
+  return text !== undefined && [splitPrefix(text).rest, withoutType(text)].some(isBlank);
 }
 
 /** The option with its value, to paste into a shell. */

@@ -47,6 +47,8 @@ test("the preview marks Akamu's own certificates", () => {
 });
 
 test('a blank filter or a second name is refused', async () => {
+  for (const command of ['cert list', 'order list'])
+    assert.is((await akamu(`${command} --name`, ' ')).code, 2, command);
   for (const command of COMMANDS) {
     for (const option of ['--name', '--exact-name']) {
       for (const blank of ['', ' \t', '\u200b', '\u3164']) {
@@ -63,9 +65,14 @@ test('a blank filter or a second name is refused', async () => {
 
 test('a type without a name is refused', async () => {
   for (const bare of ['dns:', 'DNS: ', 'email:\u200b', 'CN=" "']) {
-    for (const line of ['cert revoke --yes --name', 'recall start --yes --exact-name']) {
+    for (const line of [
+      'cert revoke --yes --name',
+      'recall start --yes --exact-name',
+      'cert list --name',
+      'order list --exact-name',
+    ]) {
       const { code, err } = await akamu(line, bare);
-      assert.equal([code, err.includes('has a type but no name')], [1, true], err);
+      assert.equal([code, err.includes('has a type but no name')], [2, true], err);
     }
     const response = await member.admin(`/admin/orders?name=${encodeURIComponent(bare)}`);
     assert.match(await response.text(), 'has a type but no name');
