@@ -14,7 +14,6 @@ function part(
     elapsedMs: 1000,
     latenciesMs,
     requests: 7,
-    badNonces: 0,
     requestMs: [1],
     failures,
   };

@@ -7,16 +7,13 @@ import { BENCHMARKS, parseInvocation, USAGE } from './command-line.ts';
 const REFUSED: readonly (readonly [line: string, error: RegExp])[] = [
   ['unknown', /unknown benchmark: unknown/],
   ['constructor', /unknown benchmark/],
-  ['issuance growth', /unknown benchmark: issuance growth/],
-  ['issuance --unknown', /Unknown option '--unknown'/],
-  ['issuance --to 5000', /issuance does not take --to/],
-  ['issuance --clients 1,,2', /--clients must be an integer/],
-  ['issuance --clients 0', /--clients must be an integer from 1 to 256, not "0"/],
-  ['issuance --seconds 1.5', /--seconds must be an integer/],
-  ['issuance --flows=-1', /--flows must be an integer/],
-  ['issuance --flows 9 --seconds 9', /cannot be combined/],
-  ['issuance --peer boulder', /--peer must be pebble/],
-  ['issuance --peer-only', /--peer-only needs --peer/],
+  ['cpu growth', /unknown benchmark: cpu growth/],
+  ['cpu --unknown', /Unknown option '--unknown'/],
+  ['cpu --to 5000', /cpu does not take --to/],
+  ['crl --entries 1,,2', /--entries must be an integer/],
+  ['cluster --clients 0', /--clients must be an integer from 1 to 256, not "0"/],
+  ['cluster --seconds 1.5', /--seconds must be an integer/],
+  ['cpu --flows=-1', /--flows must be an integer/],
   ['cpu --only idle,lode', /--only must list/],
   ['cpu --nodes 2 --records 1', /--records needs --nodes 1/],
   ['growth --retention 7', /--retention must be an integer/],
@@ -72,29 +69,9 @@ test('sim without options runs ten seeds in three rounds', () => {
   assert.equal(optionsOf('sim'), { command: 'sim', seeds: 10, rounds: 3, asJson: false });
 });
 
-test('issuance without options runs 1, 10 and 25 clients in three rounds over HTTPS', () => {
-  assert.equal(optionsOf('issuance'), {
-    command: 'issuance',
-    clients: [1, 10, 25],
-    budget: { seconds: 4 },
-    rounds: 3,
-    warmupSeconds: 10,
-    withPeer: false,
-    peerOnly: false,
-    isTls: true,
-    asJson: false,
-    directory: undefined,
-  });
-});
-
-test('--plain-http turns TLS off', () => {
-  assert.is(optionsOf('issuance --plain-http').isTls, false);
-});
-
-test('a flow count replaces the duration', () => {
-  const options = optionsOf('issuance --flows 200 --clients 7');
-  assert.equal(options.budget, { flows: 200 });
-  assert.equal(options.clients, [7]);
+test('a toggle is off unless its flag is given', () => {
+  assert.is(optionsOf('cluster').withSticky, false);
+  assert.is(optionsOf('cluster --sticky').withSticky, true);
 });
 
 test('join defaults to a million records and four clients', () => {

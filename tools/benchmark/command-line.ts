@@ -11,7 +11,6 @@ import { gossipBenchmark } from './gossip.ts';
 import { growthBenchmark } from './growth.ts';
 import { idleBenchmark } from './idle.ts';
 import { importBenchmark } from './import.ts';
-import { issuanceBenchmark } from './issuance.ts';
 import { joinBenchmark } from './join.ts';
 import { journalBenchmark } from './journal.ts';
 import { logBenchmark } from './log.ts';
@@ -35,7 +34,6 @@ export interface Invocation {
 }
 
 export const BENCHMARKS: readonly Benchmark[] = [
-  issuanceBenchmark,
   cpuBenchmark,
   enrollmentBenchmark,
   idleBenchmark,
@@ -64,10 +62,9 @@ ${BENCHMARKS.map(usageOf).join('\n\n')}
 
 --json prints the result as JSON. Progress always goes to standard error.
 --database also takes postgres or mariadb. Set AKAMU_TEST_POSTGRES_URL or AKAMU_TEST_MARIADB_URL.
-Only issuance, enrollment and cluster serve their clients over HTTPS.
+Only enrollment, cluster, and cpu on one node serve their clients over HTTPS.
 
-Exit code: 0 for success, 1 for any failure, 2 for a usage error. If Pebble hangs, it is restarted
-and measured again. That is reported, but is not a failure.`;
+Exit code: 0 for success, 1 for any failure, 2 for a usage error.`;
 
 /** Returns undefined if no benchmark is named. Throws on a usage error. */
 export function parseInvocation(args: readonly string[]): Invocation | undefined {

@@ -3,41 +3,12 @@
 // are as durable as the product makes them by default.
 // Never here: imports from the product; the benchmark uses only its public interfaces.
 
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
 import { TestCluster } from '../rig/cluster.ts';
 import { untilEqual } from '../rig/cluster-status.ts';
-import { getText } from '../rig/connection.ts';
 import type { Testbed } from '../rig/testbed.ts';
-import type { Target, TargetPlan } from './target.ts';
-
-interface PlanOptions {
-  readonly rounds: number;
-  readonly isTls: boolean;
-}
-
-const STORE_READS = 'akamu_store_reads_total';
-const manifest = fileURLToPath(new URL('../../package.json', import.meta.url));
-
-/** A plan for `akamu`, over HTTPS or plain HTTP. */
-export function planAkamu(testbed: Testbed, { rounds, isTls }: PlanOptions): TargetPlan {
-  const name = isTls ? 'akamu' : 'akamu, plain http';
-  return { name, rounds, isPeer: false, start: () => startAkamu(testbed, name, isTls) };
-}
-
-async function startAkamu(testbed: Testbed, name: string, isTls: boolean): Promise<Target> {
-  // Each start gets a new directory, so a restarted server finds no earlier state.
-  const directory = mkdtempSync(join(testbed.directory, 'akamu-'));
-  const { validation, tls } = testbed;
-  const server = await AkamuProcess.create({ directory, validation, tls: isTls && tls });
-  await server.start();
-  const { adminUrl, directoryUrl } = server;
-  const storeReads = async () => sumOfMetric(await getText(`${adminUrl}/metrics`), STORE_READS);
-  const { version } = JSON.parse(readFileSync(manifest, 'utf8')) as { version: string };
-  return { name, version, process: server, directoryUrl, storeReads };
-}
 
 /** The sum of a metric over its labels in Prometheus text format, or undefined when absent. */
 export function sumOfMetric(text: string | undefined, name: string): number | undefined {

@@ -28,7 +28,6 @@ test('no name and no key is handed out twice', () => {
     return reading.ok ? reading.value.spkiHash : '';
   });
   assert.is(new Set(keys).size, 25);
-  assert.is(pool.lateCount, 5);
 });
 
 test('the order and the CSR have the same name', () => {

@@ -12,8 +12,6 @@ export class CsrPool {
   readonly #ready: NamedRequest[] = [];
   readonly #prefix: string;
   #createdCount = 0;
-  /** How many were generated on demand because the pool was empty. */
-  lateCount = 0;
 
   constructor(prefix: string) {
     this.#prefix = prefix;
@@ -25,15 +23,7 @@ export class CsrPool {
   }
 
   take(): NamedRequest {
-    const ready = this.#ready.pop();
-    if (ready) return ready;
-    this.lateCount++;
-    return requestFor(this.#nextName());
-  }
-
-  /** A fresh name alone, for orders that are never finalized. */
-  takeOrder(): object {
-    return orderFor(this.#nextName());
+    return this.#ready.pop() ?? requestFor(this.#nextName());
   }
 
   #nextName(): string {
@@ -42,9 +32,6 @@ export class CsrPool {
 }
 
 export function requestFor(name: string): NamedRequest {
-  return { name, order: orderFor(name), csr: Buffer.from(makeCsr(name)).toString('base64url') };
-}
-
-function orderFor(name: string): object {
-  return { identifiers: [{ type: 'dns', value: name }] };
+  const order = { identifiers: [{ type: 'dns', value: name }] };
+  return { name, order, csr: Buffer.from(makeCsr(name)).toString('base64url') };
 }

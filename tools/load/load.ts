@@ -1,7 +1,7 @@
 // The load: a number of workers, each an ACME client of its own on its own connection, that run
 // one flow after the other until the budget is spent.
-// Invariant: accounts, connections and a first flow per worker come before the clock starts.
-// Never here: the server's resource usage (see tools/benchmark/measure.ts).
+// Invariant: accounts and connections come before the clock starts.
+// Never here: the server's resource usage.
 
 import { AcmeClient, http01Solver } from '../rig/acme-client.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
@@ -35,7 +35,6 @@ export interface LoadResult {
   /** One per certificate, from sending new-order to holding the chain. */
   readonly latenciesMs: readonly number[];
   readonly requests: number;
-  readonly badNonces: number;
   /** How long each request took. */
   readonly requestMs: readonly number[];
   readonly failures: readonly string[];
@@ -45,9 +44,8 @@ export interface LoadResult {
 const MAX_FAILURES = 20;
 
 /**
- * The pause before the first poll. Eager polling wastes requests on every server, and Pebble 2.4
- * deadlocks if an order is polled just as it changes. This pace makes that rarer, and still keeps
- * the cores nearly saturated with 10 or more clients.
+ * The pause before the first poll. Eager polling wastes requests, and this pace still keeps the
+ * cores nearly saturated with 10 or more clients.
  */
 function firstPollMsFor(workers: number): number {
   return Math.max(2, Math.round(0.8 * workers));
@@ -106,7 +104,7 @@ export async function runFlows(
   clients: readonly AcmeClient[],
   pool: CsrPool,
   budget: Budget,
-  inspect?: (chain: string, request: NamedRequest) => void,
+  inspect?: (chain: string) => void,
 ): Promise<LoadResult> {
   const requestMs: number[] = [];
   const tally = { requests: 0, badNonces: 0, requestMs };
@@ -130,7 +128,7 @@ export async function runFlows(
       try {
         const { pem } = await client.issue(request);
         latenciesMs.push(performance.now() - sentMs);
-        inspect?.(pem, request);
+        inspect?.(pem);
       } catch (error) {
         client.close();
         if (error instanceof SilentServer) throw error;
