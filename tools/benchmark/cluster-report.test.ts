@@ -25,12 +25,7 @@ const RESULT = {
   options: { nodes: 3, clients: 10, seconds: 4, rounds: 1 },
   isInMemory: false,
   parts: [part('one node', 100), part('cluster', 60)],
-  ownNonceMs: [1, 1, 1],
-  foreignNonceMs: [1.5, 1.5, 9],
   replicationMs: [90, 20, 30],
-  equalMs: 80,
-  peerBytes: 30_000,
-  startMs: [1500, 2500, 1000],
   failures: [],
 } as const;
 
@@ -47,14 +42,8 @@ test('rounds of the same part are summarized by their median', () => {
   );
 });
 
-test('the cluster is compared with one node, and a foreign nonce with a local one', () => {
-  const text = renderCluster(RESULT);
-  assert.match(text, /through 3 nodes: 60\.0 % of one node's throughput/);
-  assert.match(text, /0\.50 ms more at the median/);
-  assert.match(
-    text,
-    /3 new nodes that were started together served after 1\.50 s \(at most 2\.50\)/,
-  );
+test('the cluster is compared with one node', () => {
+  assert.match(renderCluster(RESULT), /through 3 nodes: 60\.0 % of one node's throughput/);
 });
 
 test("the report has any round's highest memory, and the median replication delay", () => {
@@ -76,14 +65,6 @@ test('another build is compared by server cost per certificate', () => {
     renderCluster({ ...RESULT, parts }),
     /CPU time in the cluster: 0\.50 times that of the other checkout/,
   );
-});
-
-test('the issuance log is compared by the time of an order and by CPU time', () => {
-  const logged = part('cluster, log', 60);
-  const parts = [...RESULT.parts, { ...logged, serverCpuMs: 1.1 * logged.serverCpuMs }];
-  const text = renderCluster({ ...RESULT, parts });
-  assert.match(text, /issuance log, cluster: 1\.00 of the time, 1\.10 of the CPU time/);
-  assert.not.match(text, /issuance log, one node/);
 });
 
 test.run();

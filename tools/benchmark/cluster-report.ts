@@ -4,15 +4,7 @@ import type { LoadResult } from '../load/load.ts';
 import { figure, median, percentile, table } from './report.ts';
 
 export interface ClusterPart {
-  readonly name:
-    | 'one node'
-    | 'one node, log'
-    | 'one node before'
-    | 'cluster'
-    | 'cluster, log'
-    | 'cluster, sticky'
-    | 'cluster before'
-    | '1 account, 16 orders';
+  readonly name: 'one node' | 'one node before' | 'cluster' | 'cluster, sticky' | 'cluster before';
   readonly nodes: number;
   readonly result: LoadResult;
   readonly serverCpuMs: number;
@@ -32,18 +24,8 @@ export interface ClusterResult {
   };
   readonly isInMemory: boolean;
   readonly parts: readonly ClusterPart[];
-  /** Sequential requests on an idle cluster. */
-  readonly ownNonceMs: readonly number[];
-  readonly foreignNonceMs: readonly number[];
   /** For each write under load, the time from its response until every node had stored it. */
   readonly replicationMs: readonly number[];
-  /** The time from the end of the load until all digests matched. */
-  readonly equalMs: number;
-  /** Samples of the time until the same number of new nodes, started together, were serving. */
-  readonly startMs: readonly number[];
-  /** Traffic between nodes per certificate, and the same for the checkout of `--before`. */
-  readonly peerBytes: number;
-  readonly peerBytesBefore?: number;
   readonly failures: readonly string[];
 }
 
@@ -92,9 +74,6 @@ export function renderCluster(result: ClusterResult): string {
   const rate = (name: ClusterPart['name']): number => {
     return summaries.find((one) => one.name === name)?.certsPerSecond ?? Number.NaN;
   };
-  const [own, foreign] = [result.ownNonceMs, result.foreignNonceMs].map((times) => {
-    return [percentile(times, 50), percentile(times, 99)] as const;
-  });
   const share = (100 * rate('cluster')) / rate('one node');
   const cpu = (name: ClusterPart['name']): number | undefined => {
     return summaries.find((one) => one.name === name)?.serverCpuMsPerCert;
@@ -104,37 +83,17 @@ export function renderCluster(result: ClusterResult): string {
   const compared = [
     ['CPU time on one node', cpu('one node'), cpu('one node before')],
     ['CPU time in the cluster', now, cpu('cluster before')],
-    ['Traffic between nodes', result.peerBytes, result.peerBytesBefore],
   ] as const;
   const changes = compared.flatMap(([what, after, before]) => {
     return after && before
       ? `${what}: ${figure(after / before)} times that of the other checkout.`
       : [];
   });
-  const usual = median(result.startMs);
-  const slowest = Math.max(...result.startMs);
-  const withLog = (['one node', 'cluster'] as const).flatMap((name) => {
-    const [off, on] = [name, `${name}, log` as const].map((part) => {
-      return summaries.find((one) => one.name === part);
-    });
-    if (off === undefined || on === undefined) return [];
-    const time = on.p50Ms / off.p50Ms;
-    const cost = on.serverCpuMsPerCert / off.serverCpuMsPerCert;
-    return `With the issuance log, ${name}: ${figure(time)} of the time, ${figure(cost)} of the CPU time.`;
-  });
   const lines = [
     `Issuance through ${options.nodes} nodes: ${figure(share)} % of one node's throughput.`,
-    `Nodes exchange ${figure(result.peerBytes / 1000)} kB per certificate.`,
     ...changes,
     ...(now && sticky ? [`With sticky clients: ${figure(sticky / now)} of the CPU time.`] : []),
-    ...withLog,
-    `Another node's nonce costs ${figure(foreign![0] - own![0])} ms more at the median ` +
-      `(own ${figure(own![0])}, foreign ${figure(foreign![0])}; ` +
-      `p99 ${figure(own![1])}, ${figure(foreign![1])}).`,
     `Under load, a write reached every node in a median of ${figure(median(result.replicationMs))} ms.`,
-    `After the load all digests were equal within ${figure(result.equalMs)} ms.`,
-    `${options.nodes} new nodes that were started together served after ${figure(usual / 1000)} s ` +
-      `(at most ${figure(slowest / 1000)}).`,
   ];
   const legend = `Medians over ${options.rounds} interleaved rounds of ${options.seconds} s, ${options.clients} clients, HTTPS. Unless sticky, every
 request goes to a random node, so all but 1 in ${options.nodes} carry another node's nonce. others: CPU time

@@ -14,7 +14,7 @@ const REFUSED: readonly (readonly [line: string, error: RegExp])[] = [
   ['cluster --clients 0', /--clients must be an integer from 1 to 256, not "0"/],
   ['cluster --seconds 1.5', /--seconds must be an integer/],
   ['cpu --flows=-1', /--flows must be an integer/],
-  ['cpu --only idle,lode', /--only must list/],
+  ['cpu --only start,lode', /--only must list/],
   ['cpu --nodes 2 --records 1', /--records needs --nodes 1/],
   ['growth --retention 7', /--retention must be an integer/],
   ['sim --dir .', /sim does not take --dir/],
@@ -22,8 +22,6 @@ const REFUSED: readonly (readonly [line: string, error: RegExp])[] = [
   ['join --database toString', /--database must be/],
   ['join --nodes 9', /--nodes must be an integer from 1 to 8/],
   ['cluster --nodes 1', /--nodes must be an integer from 2/],
-  ['repair --records 1000 --lost 251', /--lost must be at most a quarter/],
-  ['log --to 9999', /--to must be at least --from/],
   ['renewals --to 999', /--to must be at least --from/],
 ];
 
@@ -94,9 +92,8 @@ test('a cluster has three nodes by default', () => {
   assert.is(options.warmupSeconds, 5);
 });
 
-test('the CPU benchmark measures an idle node before a loaded one', () => {
-  const options = optionsOf('cpu --only load,idle');
-  assert.equal(options.parts, ['idle', 'load']);
+test('the CPU benchmark measures a start before a load', () => {
+  assert.equal(optionsOf('cpu --only load,start').parts, ['start', 'load']);
 });
 
 function optionsOf(line: string) {

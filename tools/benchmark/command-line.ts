@@ -3,6 +3,7 @@
 
 import { parseArgs } from 'node:util';
 import type { Benchmark } from './benchmark.ts';
+import { channelBenchmark } from './channel.ts';
 import { clusterBenchmark } from './cluster.ts';
 import { cpuBenchmark } from './cpu.ts';
 import { crlBenchmark } from './crl.ts';
@@ -45,6 +46,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   journalBenchmark,
   importBenchmark,
   gossipBenchmark,
+  channelBenchmark,
   clusterBenchmark,
   overloadBenchmark,
   logBenchmark,

@@ -1,10 +1,9 @@
-// The CPU benchmark: what a command, a start, an idle minute and a certificate cost.
+// The CPU benchmark: what a command, a start and a certificate cost.
 // Invariant: builds take turns or run at the same time, so that a busy machine slows them alike.
 
 import { execFile } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { fillDatabase } from '../database/fill.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
@@ -12,13 +11,13 @@ import { programIn, startCluster } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { type Load, openClients, runFlows } from '../load/load.ts';
 import { AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
-import { childrenCpuMs, residentBytesOf, threadUsageOf } from '../rig/process-usage.ts';
+import { childrenCpuMs, threadCpuMsOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { Benchmark } from './benchmark.ts';
 import { BEFORE, custom, DIRECTORY, integer, type Values } from './options.ts';
 import { figure, median, table } from './report.ts';
 
-const PARTS = ['command', 'start', 'idle', 'load'] as const;
+const PARTS = ['command', 'start', 'load'] as const;
 
 const OPTIONS = {
   parts: custom('only', PARTS.join(','), 'the parts to measure', parseParts),
@@ -30,7 +29,6 @@ const OPTIONS = {
     'records to fill a single node with; a certificate has three',
   ),
   rounds: integer('rounds', 7, [1, 100], 'rounds; medians are printed'),
-  idleSeconds: integer('seconds', 60, [1, 3600], 'length of the idle part'),
   flows: integer(
     'flows',
     200,
@@ -45,7 +43,7 @@ type CpuOptions = Values<typeof OPTIONS>;
 
 export const cpuBenchmark: Benchmark<typeof OPTIONS, readonly CpuRow[]> = {
   name: 'cpu',
-  summary: 'CPU time of a command, a start, an idle minute and a certificate',
+  summary: 'CPU time of a command, a start and a certificate',
   options: OPTIONS,
   check({ nodes, records }) {
     if (nodes > 1 && records > 0) throw new Error('--records needs --nodes 1');
@@ -74,15 +72,11 @@ interface Run {
 }
 
 const LOAD: Load = { name: '10 clients', workers: 10, accounts: 10 };
-/** After a start, V8 shrinks its heap, and the periodic jobs run for the first time. */
-const SETTLE_MS = 40_000;
-const MAX_SCRUB_MS = 3_600_000;
-/** The scrub takes about a tenth of a core. */
-const QUIET_SHARE = 0.04;
+/** The kernel counts the CPU time of exited processes in steps of 10 ms, too coarse for one run. */
+const RUNS_PER_ROUND = 10;
 const MEASURE = {
   command: measureCommands,
   start: measureStart,
-  idle: measureIdle,
   load: measureLoad,
 };
 
@@ -151,8 +145,10 @@ async function measureCommands(run: Run): Promise<CpuRow[]> {
     const values = await takeTurns(run, async ({ program, nodes }) => {
       const startMs = childrenCpuMs();
       const args = [program, ...line.split(' ')];
-      await promisify(execFile)(process.execPath, args, { cwd: nodes[0]!.directory });
-      return childrenCpuMs() - startMs;
+      for (let i = 0; i < RUNS_PER_ROUND; i++) {
+        await promisify(execFile)(process.execPath, args, { cwd: nodes[0]!.directory });
+      }
+      return (childrenCpuMs() - startMs) / RUNS_PER_ROUND;
     });
     rows.push({ name: `akamu ${line}`, unit: 'ms', values });
   }
@@ -164,36 +160,9 @@ async function measureStart(run: Run): Promise<CpuRow[]> {
     const node = nodes[0]!;
     await node.stop();
     await node.start();
-    return usageOf([node]).cpuMs;
+    return threadCpuMsOf([node]);
   });
   return [{ name: 'start, until ready', unit: 'ms', values }];
-}
-
-async function measureIdle({ options, builds }: Run): Promise<CpuRow[]> {
-  await sleep(SETTLE_MS);
-  if (options.records > 0) await untilScrubbed(builds.flatMap(({ nodes }) => nodes));
-  const first = builds.map(({ nodes }) => usageOf(nodes));
-  await sleep(options.idleSeconds * 1000);
-  const last = builds.map(({ nodes }) => usageOf(nodes));
-  const perMinute = (key: 'cpuMs' | 'wakeUps'): number[] =>
-    last.map((usage, i) => ((usage[key] - first[i]![key]) * 60) / options.idleSeconds);
-  const mebibytes = builds.map(({ nodes }) => {
-    return nodes.reduce((sum, { pid }) => sum + residentBytesOf(pid), 0) / 2 ** 20;
-  });
-  return [
-    { name: 'idle', unit: 'ms a minute', values: perMinute('cpuMs') },
-    { name: 'idle', unit: 'wake-ups a minute', values: perMinute('wakeUps') },
-    { name: 'idle', unit: 'MiB', values: mebibytes },
-  ];
-}
-
-/** After a start, a node reads its whole database. Nothing but its CPU time shows when that ends. */
-async function untilScrubbed(nodes: readonly AkamuProcess[]): Promise<void> {
-  for (let waitedMs = 0; waitedMs < MAX_SCRUB_MS; waitedMs += SETTLE_MS) {
-    const startMs = usageOf(nodes).cpuMs;
-    await sleep(SETTLE_MS);
-    if (usageOf(nodes).cpuMs - startMs < QUIET_SHARE * SETTLE_MS) return;
-  }
 }
 
 async function measureLoad(run: Run): Promise<CpuRow[]> {
@@ -204,10 +173,10 @@ async function measureLoad(run: Run): Promise<CpuRow[]> {
     const origins = nodes.map(({ origin }) => origin);
     const clients = await openClients(LOAD, nodes[0]!.directoryUrl, keyAuthorizations, origins);
     try {
-      const startMs = usageOf(nodes).cpuMs;
+      const startMs = threadCpuMsOf(nodes);
       const { failures } = await runFlows(clients, pool, { flows });
       if (failures.length > 0) throw new Error(`under load: ${failures[0]}`);
-      return (usageOf(nodes).cpuMs - startMs) / flows;
+      return (threadCpuMsOf(nodes) - startMs) / flows;
     } finally {
       for (const client of clients) client.close();
     }
@@ -231,8 +200,4 @@ async function takeTurns(
     }
   }
   return [...samples.values()].map((values) => median(values.slice(1)));
-}
-
-function usageOf(nodes: readonly AkamuProcess[]) {
-  return threadUsageOf(nodes.map(({ pid }) => pid));
 }

@@ -17,7 +17,7 @@ import {
   enrollWithToken,
   renew,
 } from '../rig/est-client.ts';
-import { threadUsageOf } from '../rig/process-usage.ts';
+import { threadCpuMsOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import { startTokenIssuer, type TokenIssuer } from '../rig/token-issuer.ts';
 import type { Benchmark } from './benchmark.ts';
@@ -113,12 +113,11 @@ async function measureRounds(
   { rounds, flows }: EnrollmentOptions,
   print: (line: string) => void,
 ): Promise<readonly (readonly number[])[]> {
-  const cpuMs = (): number => threadUsageOf(nodes.map(({ pid }) => pid)).cpuMs;
   const measure = async (work: () => Promise<void>): Promise<number> => {
-    const startMs = cpuMs();
+    const startMs = threadCpuMsOf(nodes);
     await work();
     if (nodes.length > 1) await untilEqual(nodes);
-    return (cpuMs() - startMs) / flows;
+    return (threadCpuMsOf(nodes) - startMs) / flows;
   };
   const nodeAt = (index: number): AkamuProcess => nodes[index % nodes.length]!;
   const eabKey = await createFleetKey(nodeAt(0), DOMAIN);

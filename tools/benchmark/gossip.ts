@@ -1,5 +1,5 @@
-// The gossip benchmark: what a round between two nodes costs, by records held, nodes in the cluster
-// and changes to carry; and how soon a write is on every node.
+// The gossip benchmark: what a sync between two of three nodes costs, by records held and changes
+// to carry. Both nodes are in this process, with real encryption and SQLite files, but without HTTP.
 // Invariant: the writes themselves are not measured, and every round ends with both replicas in
 // sync.
 
@@ -15,83 +15,67 @@ import { type Models, populate } from '../database/population.ts';
 import { ownCpuMs } from '../rig/process-usage.ts';
 import { openTestbed } from '../rig/testbed.ts';
 import type { Benchmark } from './benchmark.ts';
-import { type GossipResult, type RoundCost, renderGossip } from './gossip-report.ts';
-import { DIRECTORY, toggle, type Values } from './options.ts';
-import { measureVisibility, type Visibility } from './visibility.ts';
+import { DIRECTORY, integers, type Values } from './options.ts';
+import { figure, table } from './report.ts';
 
 const OPTIONS = {
-  isQuick: toggle('quick', false, 'fewer sizes, in less than a minute'),
+  records: integers('records', [10_000, 1_000_000], [1_000, 10_000_000], 'records on each node'),
   directory: DIRECTORY,
 };
 
 type GossipOptions = Values<typeof OPTIONS>;
 
-export const gossipBenchmark: Benchmark<typeof OPTIONS, GossipResult> = {
+export const gossipBenchmark: Benchmark<typeof OPTIONS, readonly RoundCost[]> = {
   name: 'gossip',
-  summary: 'the cost of a round by records, changes and nodes, and the replication latency',
+  summary: 'the traffic and CPU time of a sync, by records and changes',
   options: OPTIONS,
   run: runGossip,
   render: renderGossip,
-  json: (result, options) => ({ options, ...result }),
-  hasFailed: ({ failures }) => failures.length > 0,
 };
 
-const HASH = keyedHash([1, 2, 3, 4], sha256);
-const WARMUP_ROUNDS = 40;
-
-interface Scale {
-  readonly held: readonly number[];
-  readonly nodes: readonly number[];
-  readonly changes: readonly number[];
-  readonly clusters: readonly number[];
-  readonly writes: number;
+interface RoundCost {
+  readonly held: number;
+  readonly changes: number;
+  /** The bodies in both directions. */
+  readonly bytes: number;
+  /** Summed over both nodes and all threads. */
+  readonly cpuMs: number;
 }
 
-const FULL: Scale = {
-  held: [10_000, 100_000, 1_000_000],
-  nodes: [3, 10, 50],
-  changes: [0, 1, 100, 10_000],
-  clusters: [3, 10],
-  writes: 200,
-};
-const QUICK: Scale = {
-  held: [10_000, 50_000],
-  nodes: [3, 50],
-  changes: [0, 1, 100],
-  clusters: [3],
-  writes: 40,
-};
+const HASH = keyedHash([1, 2, 3, 4], sha256);
+const NODES = 3;
+const CHANGES = [0, 100, 10_000];
+const WARMUP_ROUNDS = 40;
 
 async function runGossip(
   options: GossipOptions,
   print: (line: string) => void,
-): Promise<GossipResult> {
+): Promise<readonly RoundCost[]> {
   const testbed = await openTestbed(options.directory);
-  const scale = options.isQuick ? QUICK : FULL;
   try {
     const model = await modelDatabase(testbed);
     const rounds: RoundCost[] = [];
-    for (const held of scale.held) {
+    for (const held of options.records) {
       print(`rounds between two replicas of ${held} records`);
-      rounds.push(...(await measureHeld(testbed.directory, model, held, scale)));
+      rounds.push(...(await measureHeld(testbed.directory, model, held)));
     }
-    const visibility: Visibility[] = [];
-    for (const nodes of scale.clusters) {
-      print(`writes on ${nodes} nodes, idle and under load`);
-      visibility.push(...(await measureVisibility(testbed, nodes, scale.writes)));
-    }
-    const failures = visibility.flatMap((one) => one.failures);
-    return { isInMemory: testbed.isInMemory, rounds, visibility, failures };
+    return rounds;
   } finally {
     testbed.close();
   }
+}
+
+function renderGossip(rounds: readonly RoundCost[]): string {
+  const rows = rounds.map(({ held, changes, bytes, cpuMs }) => {
+    return [String(held), String(changes), ...[bytes, bytes / changes, cpuMs].map(figure)];
+  });
+  return `${table([['records', 'changes', 'bytes', 'bytes a change', 'CPU ms'], ...rows])}\n`;
 }
 
 async function measureHeld(
   directory: string,
   model: string,
   held: number,
-  scale: Scale,
 ): Promise<readonly RoundCost[]> {
   // Use new files: SQLite may still hold the previous measurement's auxiliary files.
   const files = [join(directory, `a-${held}.db`), join(directory, `b-${held}.db`)] as const;
@@ -102,24 +86,20 @@ async function measureHeld(
   const [a, b] = GossipReplica.openPair(files, HASH);
   const costs: RoundCost[] = [];
   try {
-    for (let i = 0; i < WARMUP_ROUNDS; i++) await a.exchange(b, { messages: 0, bytes: 0 });
+    for (let i = 0; i < WARMUP_ROUNDS; i++) await a.exchange(b, { bytes: 0 });
     let seed = 1;
-    for (const nodes of scale.nodes) {
-      for (const replica of [a, b]) replica.knowOrigins(nodes);
-      for (const changes of scale.changes) {
-        const count = changes >= 10_000 ? 2 : changes >= 100 ? 10 : 40;
-        const traffic: Traffic = { messages: 0, bytes: 0 };
-        let cpuMs = 0;
-        for (let round = 0; round < count; round++) {
-          if (changes > 0) change(a, models, changes, seed++);
-          const before = ownCpuMs();
-          await a.exchange(b, traffic);
-          cpuMs += ownCpuMs() - before;
-        }
-        const { bytes, messages } = traffic;
-        const mean = { bytes: bytes / count, messages: messages / count, cpuMs: cpuMs / count };
-        costs.push({ held, nodes, changes, rounds: count, ...mean });
+    for (const replica of [a, b]) replica.knowOrigins(NODES);
+    for (const changes of CHANGES) {
+      const count = changes >= 10_000 ? 2 : changes > 0 ? 10 : 40;
+      const traffic: Traffic = { bytes: 0 };
+      let cpuMs = 0;
+      for (let round = 0; round < count; round++) {
+        if (changes > 0) change(a, models, changes, seed++);
+        const before = ownCpuMs();
+        await a.exchange(b, traffic);
+        cpuMs += ownCpuMs() - before;
       }
+      costs.push({ held, changes, bytes: traffic.bytes / count, cpuMs: cpuMs / count });
     }
   } finally {
     for (const replica of [a, b]) await replica.close();

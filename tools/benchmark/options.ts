@@ -47,9 +47,9 @@ export function custom<T>(
   };
 }
 
-/** A flag without a value, which inverts the default. */
-export function toggle(name: string, fallback: boolean, help: string): Option<boolean> {
-  return { flags: [{ name, help }], read: (given) => (given[name] ? !fallback : fallback) };
+/** A flag without a value. */
+export function toggle(name: string, help: string): Option<boolean> {
+  return { flags: [{ name, help }], read: (given) => given[name] === true };
 }
 
 export function integer(
@@ -82,11 +82,6 @@ export function path(name: string, placeholder: string, help: string): Option<st
 /** The URL of a database server, or undefined for an SQLite file. */
 export function databaseServer(help: string): Option<string | undefined> {
   return custom('database', 'sqlite', help, databaseUrl);
-}
-
-/** For a benchmark that compares a small size with a large one. */
-export function checkSizes({ from, to }: { readonly from: number; readonly to: number }): void {
-  if (to < from) throw new Error(`--to must be at least --from (${from}), not ${to}`);
 }
 
 function databaseUrl(kind = 'sqlite'): string | undefined {

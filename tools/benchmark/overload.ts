@@ -1,12 +1,11 @@
 // The overload benchmark: a mass renewal on three nodes. All clients start at once, and pick a node
-// at random for every request. It counts the acknowledgements that no peer confirmed, in two loads:
-// a sudden burst on an idle cluster, and sustained load from clients that are already connected.
-// Invariant: each load has a new cluster, and its first seconds are part of the measurement.
+// at random for every request. It also counts the acknowledgements that no peer confirmed.
+// Invariant: the cluster is new and idle, and the load's first seconds are part of the measurement.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { programIn, startCluster, sumOfMetric } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
-import { type Budget, type Load, newClient, openClients, runFlows } from '../load/load.ts';
+import { type Load, newClient, openClients, runFlows } from '../load/load.ts';
 import type { AcmeClient } from '../rig/acme-client.ts';
 import type { AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
 import { getText } from '../rig/connection.ts';
@@ -17,13 +16,7 @@ import { BEFORE, DIRECTORY, integer, type Values } from './options.ts';
 import { figure, percentile, table } from './report.ts';
 
 const OPTIONS = {
-  clients: integer(
-    'clients',
-    1000,
-    [1, 5000],
-    'clients that all start at once: in a burst, then sustained',
-  ),
-  seconds: integer('seconds', 60, [1, 600], 'length of the sustained load'),
+  clients: integer('clients', 1000, [1, 5000], 'clients that all start at once'),
   before: BEFORE,
   directory: DIRECTORY,
 };
@@ -32,7 +25,7 @@ type OverloadOptions = Values<typeof OPTIONS>;
 
 export const overloadBenchmark: Benchmark<typeof OPTIONS, readonly OverloadRow[]> = {
   name: 'overload',
-  summary: 'unconfirmed acknowledgements in a mass renewal on three nodes',
+  summary: 'latency and unconfirmed acknowledgements in a mass renewal on three nodes',
   options: OPTIONS,
   run: runOverload,
   render: renderOverload,
@@ -42,7 +35,6 @@ export const overloadBenchmark: Benchmark<typeof OPTIONS, readonly OverloadRow[]
 
 export interface OverloadRow {
   readonly build: 'this' | 'before';
-  readonly load: keyof typeof LOADS;
   readonly certsPerSecond: number;
   /** Of all nodes together. */
   readonly cpuMsPerCert: number;
@@ -58,13 +50,11 @@ export interface OverloadRow {
 /** The arguments of `openClients`, for one client. */
 type Opening = [Load, directoryUrl: string, Map<string, string>, origins: readonly string[]];
 
-const LOADS = { burst: prepareBurst, sustained: prepareSustained };
 const NODES = 3;
-const BURST_ACCOUNTS = 9;
-const BURST_FLOWS_PER_CLIENT = 2;
+const ACCOUNTS = 9;
+const FLOWS_PER_CLIENT = 2;
 /** Long enough for the nodes to close their idle connections to each other. */
 const IDLE_MS = 25_000;
-const REGISTRATIONS_AT_ONCE = 50;
 /** A slow response should show in the latency, and not end the run. */
 const TIMEOUT_MS = 120_000;
 const ACKNOWLEDGEMENTS = 'akamu_gossip_acknowledgements_total';
@@ -78,11 +68,9 @@ async function runOverload(
   const testbed = await openTestbed(options.directory);
   try {
     const rows: OverloadRow[] = [];
-    for (const load of Object.keys(LOADS) as OverloadRow['load'][]) {
-      for (const [build, each] of builds) {
-        print(`${build}: ${load} load of ${options.clients} clients`);
-        rows.push({ build, load, ...(await measure(testbed, options, load, each)) });
-      }
+    for (const [build, each] of builds) {
+      print(`${build}: ${options.clients} clients`);
+      rows.push({ build, ...(await measure(testbed, options.clients, each)) });
     }
     return rows;
   } finally {
@@ -91,18 +79,8 @@ async function runOverload(
 }
 
 function renderOverload(rows: readonly OverloadRow[]): string {
-  const titles = [
-    'load',
-    'build',
-    'certs/s',
-    'CPU ms',
-    'p99 ms',
-    'acks',
-    'unconfirmed %',
-    'retries',
-  ];
+  const titles = ['build', 'certs/s', 'CPU ms', 'p99 ms', 'acks', 'unconfirmed %', 'retries'];
   const lines = rows.map((row) => [
-    row.load,
     row.build,
     figure(row.certsPerSecond),
     figure(row.cpuMsPerCert),
@@ -117,10 +95,9 @@ function renderOverload(rows: readonly OverloadRow[]): string {
 
 async function measure(
   testbed: Testbed,
-  options: OverloadOptions,
-  name: OverloadRow['load'],
+  count: number,
   each: Partial<AkamuOptions>,
-): Promise<Omit<OverloadRow, 'build' | 'load'>> {
+): Promise<Omit<OverloadRow, 'build'>> {
   const cluster = await startCluster(testbed, NODES, each);
   const clients: AcmeClient[] = [];
   let retries = 0;
@@ -135,13 +112,14 @@ async function measure(
       onRetry: () => retries++,
     };
     const opening: Opening = [load, nodes[0]!.directoryUrl, keyAuthorizations, origins];
-    const budget = await LOADS[name](options, opening, clients);
+    await prepareBurst(count, opening, clients);
+    const flows = FLOWS_PER_CLIENT * count;
     const pool = new CsrPool('o');
-    pool.fill(budget.flows ?? options.clients);
+    pool.fill(flows);
     const cpuMs = (): number => nodes.reduce((sum, { pid }) => sum + cpuMsOf(pid), 0);
     const startCpuMs = cpuMs();
     const start = await countAcknowledgements(nodes);
-    const { latenciesMs, elapsedMs, failures } = await runFlows(clients, pool, budget);
+    const { latenciesMs, elapsedMs, failures } = await runFlows(clients, pool, { flows });
     const end = await countAcknowledgements(nodes);
     return {
       certsPerSecond: latenciesMs.length / (elapsedMs / 1000),
@@ -159,13 +137,9 @@ async function measure(
 }
 
 /** Adds clients that share a few accounts, and have neither a connection nor a nonce yet. */
-async function prepareBurst(
-  { clients: count }: OverloadOptions,
-  opening: Opening,
-  clients: AcmeClient[],
-): Promise<Budget> {
+async function prepareBurst(count: number, opening: Opening, clients: AcmeClient[]): Promise<void> {
   const [load, ...rest] = opening;
-  const accounts = Math.min(BURST_ACCOUNTS, count);
+  const accounts = Math.min(ACCOUNTS, count);
   clients.push(...(await openClients({ ...load, workers: accounts, accounts }, ...rest)));
   for (const client of clients) client.close();
   while (clients.length < count) {
@@ -173,21 +147,6 @@ async function prepareBurst(
     clients.push(Object.assign(newClient(key, ...opening), { kid }));
   }
   await sleep(IDLE_MS);
-  return { flows: BURST_FLOWS_PER_CLIENT * count };
-}
-
-/** Adds clients that have just registered an account each. */
-async function prepareSustained(
-  { clients: count, seconds }: OverloadOptions,
-  opening: Opening,
-  clients: AcmeClient[],
-): Promise<Budget> {
-  while (clients.length < count) {
-    const length = Math.min(REGISTRATIONS_AT_ONCE, count - clients.length);
-    const opened = await Promise.all(Array.from({ length }, () => openClients(...opening)));
-    clients.push(...opened.flat());
-  }
-  return { seconds };
 }
 
 async function countAcknowledgements(nodes: readonly AkamuProcess[]) {

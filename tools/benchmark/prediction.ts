@@ -1,6 +1,5 @@
 // The prediction benchmark: how long it takes to find the holders that could not renew.
-// Invariant: both sizes are measured in one run, and their ratio is the result. Times are elapsed time,
-// because a database server does its work in another process.
+// Times are elapsed time, because a database server does its work in another process.
 
 import type { StoredRecord } from '../../core/crdt/record.ts';
 import { POLICY } from '../../core/testing/rig.ts';
@@ -17,12 +16,11 @@ import {
   heldBy,
 } from '../../server/features/enrollment/testing/holders.ts';
 import type { Benchmark } from './benchmark.ts';
-import { checkSizes, databaseServer, integer, type Values } from './options.ts';
+import { databaseServer, integer, type Values } from './options.ts';
 import { figure, median, table } from './report.ts';
 
 const OPTIONS = {
-  from: integer('from', 10_000, [100, 1_000_000], 'valid certificates in the small database'),
-  to: integer('to', 100_000, [100, 1_000_000], 'valid certificates in the large database'),
+  records: integer('records', 100_000, [100, 1_000_000], 'valid certificates'),
   rounds: integer('rounds', 3, [1, 100], 'rounds; medians are printed'),
   databaseUrl: databaseServer('the database to search'),
 };
@@ -35,21 +33,11 @@ interface Measured {
   readonly ms: number;
 }
 
-export interface PredictionResult {
-  readonly options: PredictionOptions;
-  readonly small: readonly Measured[];
-  readonly large: readonly Measured[];
-}
-
-export const predictionBenchmark: Benchmark<typeof OPTIONS, PredictionResult> = {
+export const predictionBenchmark: Benchmark<typeof OPTIONS, readonly Measured[]> = {
   name: 'prediction',
-  summary: 'how the search for holders that cannot renew scales',
+  summary: 'the search for holders that cannot renew',
   options: OPTIONS,
-  check: checkSizes,
-  run: async (options, print) => {
-    const small = await measureAll(options, options.from, print);
-    return { options, small, large: await measureAll(options, options.to, print) };
-  },
+  run: measureAll,
   render,
 };
 
@@ -64,8 +52,7 @@ const DER = 'M'.repeat(900);
 const WRITTEN_AT_ONCE = 500;
 
 async function measureAll(
-  { databaseUrl, rounds }: PredictionOptions,
-  count: number,
+  { databaseUrl, rounds, records: count }: PredictionOptions,
   print: (line: string) => void,
 ): Promise<readonly Measured[]> {
   print(`${count} certificates`);
@@ -111,11 +98,7 @@ function recordsAt(at: number, count: number): readonly StoredRecord[] {
   return [certificate, account, ...(isDevice ? [eabKeyOf(3 * at + 3, id)] : [])];
 }
 
-function render({ options: { from, to }, small, large }: PredictionResult): string {
-  const rows = small.map(({ what, found, ms }, at) => {
-    const other = large[at]!;
-    return [what, `${found}; ${other.found}`, ...[ms, other.ms, other.ms / ms].map(figure)];
-  });
-  const titles = ['', 'found', `ms at ${from}`, `ms at ${to}`, 'ratio'];
-  return `${table([titles, ...rows])}\na ratio of ${figure(to / from)} is linear\n`;
+function render(measured: readonly Measured[]): string {
+  const rows = measured.map(({ what, found, ms }) => [what, String(found), figure(ms)]);
+  return `${table([['', 'found', 'ms'], ...rows])}\n`;
 }

@@ -24,7 +24,7 @@ import {
   replacedAmong,
 } from '../../server/features/revocation/queries.ts';
 import type { Benchmark } from './benchmark.ts';
-import { checkSizes, databaseServer, integer, type Values } from './options.ts';
+import { databaseServer, integer, type Values } from './options.ts';
 import { figure, median, table } from './report.ts';
 
 const OPTIONS = {
@@ -40,7 +40,9 @@ export const renewalsBenchmark: Benchmark<typeof OPTIONS, RenewalsResult> = {
   name: 'renewals',
   summary: 'how searches and recalls scale with the certificates that share one name',
   options: OPTIONS,
-  check: checkSizes,
+  check({ from, to }) {
+    if (to < from) throw new Error(`--to must be at least --from (${from}), not ${to}`);
+  },
   run: runRenewals,
   render: renderRenewals,
   hasFailed: ({ failures }) => failures.length > 0,

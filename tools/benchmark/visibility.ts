@@ -2,7 +2,6 @@
 // database of each node has it, read from outside.
 // Invariant: the nodes are separate processes, and observing them sends them no requests. Each
 // write creates an account on a random node.
-// Never here: formatting (gossip-report.ts).
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -10,25 +9,16 @@ import {
   type SqliteConnection,
   type SqliteStatement,
 } from '../../io/store/sql/sqlite-driver.ts';
-import { startCluster } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
-import { type LoadResult, openClients, runFlows } from '../load/load.ts';
+import { runFlows } from '../load/load.ts';
 import type { AcmeClient } from '../rig/acme-client.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
-import { untilEqual } from '../rig/cluster-status.ts';
-import { cpuMsOf, machineCpuMs, ownCpuMs } from '../rig/process-usage.ts';
 import { connectTo, Session } from '../rig/session.ts';
 import { SigningKey } from '../rig/signing-key.ts';
-import type { Testbed } from '../rig/testbed.ts';
 
 export interface Visibility {
-  readonly nodes: number;
-  readonly load: 'idle' | 'issuance';
   /** One for each write. */
   readonly everywhereMs: readonly number[];
-  readonly certsPerSecond: number;
-  /** CPU time of everything but these nodes and the client, as a share of all that was used. */
-  readonly othersPercent: number;
   readonly failures: readonly string[];
 }
 
@@ -36,55 +26,19 @@ const POLL_MS = 2;
 /** Longer than the minimum interval between a node's pushes. */
 const PAUSE_MS = 250;
 const LIMIT_MS = 20_000;
-const LOAD_CLIENTS = 10;
-
-export async function measureVisibility(
-  testbed: Testbed,
-  count: number,
-  writes: number,
-): Promise<readonly Visibility[]> {
-  const cluster = await startCluster(testbed, count);
-  const { nodes, origins } = cluster;
-  try {
-    const idle = await measure(nodes, writes, undefined);
-    const load = { name: 'load', workers: LOAD_CLIENTS, accounts: LOAD_CLIENTS };
-    const known = testbed.responder.keyAuthorizations;
-    const clients = await openClients(load, nodes[0]!.directoryUrl, known, origins);
-    const loaded = await measureVisibilityUnderLoad(nodes, clients, writes);
-    for (const client of clients) client.close();
-    await untilEqual(nodes);
-    return [idle, loaded];
-  } finally {
-    await cluster.close();
-  }
-}
 
 /** Measures running nodes while the clients order certificates. */
-export async function measureVisibilityUnderLoad(
+export async function measureVisibility(
   nodes: readonly AkamuProcess[],
   clients: readonly AcmeClient[],
   writes: number,
 ): Promise<Visibility> {
   let isOver = false;
-  const running = runFlows(clients, new CsrPool(`v${nodes.length}x`), { isOver: () => isOver });
+  const running = runFlows(clients, new CsrPool('v'), { isOver: () => isOver });
   await sleep(1_000);
-  return measure(nodes, writes, () => {
-    isOver = true;
-    return running;
-  });
-}
-
-async function measure(
-  nodes: readonly AkamuProcess[],
-  writes: number,
-  stop: (() => Promise<LoadResult>) | undefined,
-): Promise<Visibility> {
   const probe = new Probe(nodes);
   const failures: string[] = [];
   const everywhereMs: number[] = [];
-  const ourCpuMs = (): number => nodes.reduce((sum, { pid }) => sum + cpuMsOf(pid), ownCpuMs());
-  const machine = machineCpuMs();
-  const ours = ourCpuMs();
   for (let i = 0; i < writes; i++) {
     try {
       everywhereMs.push(await probe.write());
@@ -94,13 +48,8 @@ async function measure(
     await sleep(PAUSE_MS + 100 * Math.random());
   }
   probe.close();
-  const usedMs = machineCpuMs() - machine;
-  const othersPercent = (100 * (usedMs - (ourCpuMs() - ours))) / usedMs;
-  const run = await stop?.();
-  const certsPerSecond = run === undefined ? 0 : run.latenciesMs.length / (run.elapsedMs / 1000);
-  const load = stop === undefined ? 'idle' : 'issuance';
-  failures.push(...(run?.failures ?? []));
-  return { nodes: nodes.length, load, everywhereMs, certsPerSecond, othersPercent, failures };
+  isOver = true;
+  return { everywhereMs, failures: [...failures, ...(await running).failures] };
 }
 
 class Probe {

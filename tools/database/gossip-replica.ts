@@ -40,7 +40,6 @@ const LIMITS = {
 
 /** Traffic on the wire, excluding HTTP overhead. */
 export interface Traffic {
-  messages: number;
   bytes: number;
 }
 
@@ -128,7 +127,6 @@ export class GossipReplica {
     const page = peer.#answer(outgoing.ask);
     const body = await peer.channel.sealAnswer(outgoing, page);
     this.#take(peer, await this.channel.openAnswer(sent, peer.channel.node, body));
-    traffic.messages += 2;
     traffic.bytes += sent.body.length + body.length;
   }
 

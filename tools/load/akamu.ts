@@ -32,14 +32,14 @@ export async function startCluster(
   { directory, validation }: Testbed,
   size: number,
   options: Partial<AkamuOptions> = {},
-  { isDirect = true, isTls = false } = {},
+  { isTls = false } = {},
 ): Promise<TestCluster> {
   const cluster = await TestCluster.start({
     directory: mkdtempSync(join(directory, 'cluster-')),
     databases: Array.from({ length: size }, () => 'sqlite'),
     validation,
     each: { gossip: {}, ...options },
-    isDirect,
+    isDirect: true,
     isTls,
   });
   await untilEqual(cluster.nodes).catch(async (error: unknown) => {

@@ -122,11 +122,6 @@ export class TestCluster {
     return this.#links.get(`${from} ${to}`)!;
   }
 
-  /** The traffic that all links have carried. */
-  get peerBytes(): number {
-    return [...this.#links.values()].reduce((sum, { bytes }) => sum + bytes, 0);
-  }
-
   peersOf(node: number): readonly number[] {
     return [...this.nodes.keys()].filter((other) => other !== node);
   }

@@ -13,7 +13,7 @@ import {
   ownCpuMs,
   peakResidentBytesOf,
   residentBytesOf,
-  threadUsageOf,
+  threadCpuMsOf,
 } from './process-usage.ts';
 import { NO_PROC } from './requirements.ts';
 
@@ -64,7 +64,7 @@ procTest("a child's CPU time and memory count, and its CPU time stays after it e
   const pid = shell.pid!;
   try {
     await once(shell.stdout, 'data');
-    assert.ok(Math.min(cpuMsOf(pid), threadUsageOf([pid]).cpuMs) > 100);
+    assert.ok(Math.min(cpuMsOf(pid), threadCpuMsOf([{ pid }])) > 100);
     assert.ok(Math.min(residentBytesOf(pid), peakResidentBytesOf(pid)) > 50e6);
     shell.stdin.write('\n');
     await once(shell.stdout, 'data');

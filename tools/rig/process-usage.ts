@@ -24,21 +24,13 @@ export function childrenCpuMs(): number {
   );
 }
 
-/** Exact CPU time and voluntary context switches of the threads that are still running. */
-export function threadUsageOf(pids: readonly number[]): { cpuMs: number; wakeUps: number } {
-  const usage = { cpuMs: 0, wakeUps: 0 };
-  const add = (pid: number): void => {
-    for (const thread of readdirSync(`/proc/${pid}/task`)) {
-      const read = (file: string) => readProc(pid, `task/${thread}/${file}`);
-      usage.cpuMs += Number.parseInt(read('schedstat'), 10) / 1e6;
-      usage.wakeUps += Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(read('status'))?.[1]);
-    }
+/** Exact CPU time of the threads that are still running, in ms. */
+export function threadCpuMsOf(processes: readonly { readonly pid: number }[]): number {
+  const nsOf = (pid: number): number => {
+    const read = (thread: string): string => readProc(pid, `task/${thread}/schedstat`);
+    return sum(readdirSync(`/proc/${pid}/task`).map((thread) => Number.parseInt(read(thread), 10)));
   };
-  for (const pid of pids) {
-    add(pid);
-    mapChildren(pid, add);
-  }
-  return usage;
+  return sum(processes.flatMap(({ pid }) => [nsOf(pid), ...mapChildren(pid, nsOf)])) / 1e6;
 }
 
 /** User and system time in a /proc/PID/stat line, in clock ticks. */
