@@ -5,6 +5,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { BENCHMARKS, parseInvocation } from '../benchmark/command-line.ts';
 import { filesUnder, ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
 
 const PAGES: readonly string[] = [
@@ -154,6 +155,19 @@ test('the contributor docs justify every dependency', () => {
     names.filter((name) => !new RegExp(`^\\| [^|]*${name}\\b`, 'm').test(reasons)),
     [],
   );
+});
+
+test('every benchmark is named beside a figure, and the commands in tables of figures are valid', () => {
+  const pages = ['docs/reference/performance.md', 'docs/internals/topics/benchmarks.md'];
+  const lines = pages.flatMap((page) => readFileSync(join(ROOT, page), 'utf8').split('\n'));
+  const figures = lines.filter((line) => /\d/.test(line.replace(/`[^`]*`/g, ''))).join('\n');
+  const unused = BENCHMARKS.map(({ name }) => name).filter((name) => {
+    return !figures.includes(`\`${name}\``) && !figures.includes(`\`${name} --`);
+  });
+  assert.equal(unused, []);
+  const commands = [...figures.matchAll(/\| `([a-z]+(?: --[^`]+)?)` \|$/gm)];
+  assert.ok(commands.length > 10, 'the tables must be found');
+  for (const [, command] of commands) assert.ok(parseInvocation(command!.split(' ')));
 });
 
 test('the example of the state machines prints what its page shows', () => {
