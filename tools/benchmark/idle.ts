@@ -11,7 +11,7 @@ import { hashOf, issueModel } from '../database/model-database.ts';
 import { createNode, programIn, sumOfMetric } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { issueAt } from '../load/load.ts';
-import { AkamuProcess } from '../rig/akamu-process.ts';
+import { type AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
 import { getText } from '../rig/connection.ts';
 import { cpuMsOf, residentBytesOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
@@ -66,13 +66,12 @@ async function runIdle(
   const model = await createNode(testbed, 'model');
   const nodes = new Map<string, AkamuProcess>();
   // In single-node mode, because a cluster node refuses to run beside a copy of its database.
-  const add = async (name: string, program?: string): Promise<AkamuProcess> => {
+  const add = async (name: string, options: Partial<AkamuOptions> = {}): Promise<AkamuProcess> => {
     const node = await AkamuProcess.create({
       directory: join(testbed.directory, name),
       validation: testbed.validation,
       tls: false,
-      caFrom: model.caDirectory,
-      program,
+      ...options,
     });
     nodes.set(name, node);
     return node;
@@ -80,9 +79,12 @@ async function runIdle(
   try {
     print(`filling a database with ${3 * entries} certificates`);
     await fill(testbed, model, 3 * entries);
+    // It creates its own CA, because a CA that has run before refuses an empty database.
     await add('empty');
-    const full = [await add('full')];
-    if (before !== undefined) full.push(await add('before', programIn(before)));
+    const caFrom = model.caDirectory;
+    const full = [await add('full', { caFrom })];
+    if (before !== undefined)
+      full.push(await add('before', { caFrom, program: programIn(before) }));
     for (const node of full) copyFileSync(model.databaseFile, node.databaseFile);
     print('waiting for the scans that follow a start');
     for (const node of nodes.values()) await node.start();
