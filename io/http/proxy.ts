@@ -2,6 +2,7 @@
 // Validation gives the proxy an address that the policy has approved, never a name to resolve.
 // That rules out a proxied GET, where the proxy replaces the Host header with the URL's address.
 
+import { request } from 'node:http';
 import type { Socket } from 'node:net';
 import { ipToBytes } from '../../core/lib/names/ip-address.ts';
 import { covers, type IpNetwork, parseNetwork } from '../../core/lib/names/ip-network.ts';
@@ -46,37 +47,35 @@ export function openTunnel(
   peer: string,
   limits: { readonly connectMs: number; readonly headBytes: number },
 ): Promise<void> {
-  let cleanUp = (): void => {};
-  return new Promise<void>((resolve, reject) => {
-    const fail = (reason: string): void => reject(new Error(reason));
-    const onClose = (): void => fail('the proxy closed the connection');
-    let head = '';
-    const onData = (chunk: Buffer): void => {
-      head += chunk.toString('latin1');
-      if (!/\n\r?\n/.test(head) && head.length <= limits.headBytes) return;
-      const status = /^HTTP\/1\.[01] (\d{3})/.exec(head)?.[1];
-      if (status?.startsWith('2')) resolve();
-      else reject(rejection(status, peer));
-    };
-    const timer = setTimeout(
-      fail,
-      limits.connectMs,
-      `timed out after ${formatDuration(limits.connectMs)}`,
-    );
-    cleanUp = () => {
-      clearTimeout(timer);
-      socket.off('data', onData).off('close', onClose);
-    };
-    const login = authorization === undefined ? '' : `Proxy-Authorization: ${authorization}\r\n`;
-    socket.on('data', onData).on('close', onClose);
-    socket.write(`CONNECT ${peer} HTTP/1.1\r\nHost: ${peer}\r\nUser-Agent: akamu\r\n${login}\r\n`);
-  }).finally(() => cleanUp());
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const timer = setTimeout(() => {
+    reject(new Error(`timed out after ${formatDuration(limits.connectMs)}`));
+  }, limits.connectMs);
+  const login = authorization && { 'Proxy-Authorization': authorization };
+  request({
+    createConnection: () => socket,
+    method: 'CONNECT',
+    path: peer,
+    headers: { Host: peer, 'User-Agent': 'akamu', Connection: 'keep-alive', ...login },
+    maxHeaderSize: limits.headBytes,
+    // Lines may end in a bare LF (RFC 9112 §2.2).
+    insecureHTTPParser: true,
+  })
+    .on('connect', ({ statusCode = 0 }) => {
+      if (statusCode >= 200 && statusCode < 300) resolve();
+      else reject(rejection(statusCode, peer));
+    })
+    .on('error', (error) => {
+      if ('rawPacket' in error) reject(new ProxyError('sent a response that is not HTTP'));
+      else reject(new Error('the proxy closed the connection'));
+    })
+    .end();
+  return promise.finally(() => clearTimeout(timer));
 }
 
-function rejection(status: string | undefined, peer: string): Error {
-  if (status === undefined) return new ProxyError('sent a response that is not HTTP');
-  if (status === '407' || status === '401')
+function rejection(status: number, peer: string): Error {
+  if (status === 407 || status === 401)
     return new ProxyError(`rejected the login (HTTP ${status})`);
-  const advice = status === '403' ? `; it must allow CONNECT to ${peer}` : '';
+  const advice = status === 403 ? `; it must allow CONNECT to ${peer}` : '';
   return new Error(`the proxy returned HTTP ${status}${advice}`);
 }
