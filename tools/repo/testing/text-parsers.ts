@@ -54,7 +54,6 @@ import { parseCommandLine } from '../../../server/cli/command-line.ts';
 import { COMMANDS } from '../../../server/commands.ts';
 import { parseTable } from '../../../server/config/edit.ts';
 import { indexToml } from '../../../server/config/locate.ts';
-import { ResponseReader } from '../../../server/features/acme/validate/http-response.ts';
 import {
   challengeTarget,
   redirectTarget,
@@ -137,16 +136,6 @@ export const TEXT_PARSERS: readonly Parser[] = [
   ),
   text('CAA value', parseIssueValue, '«a-»a«.b»« »«; c§=d»'),
   text('hosts file', parseHosts, '«::§ a\n»::1« b§» #« »\n'),
-  text(
-    'HTTP response',
-    (response) => readHttp([response]),
-    '«HTTP/1.1 100 \r\n\r\n»HTTP/1.1 200 OK\r\n«A: b\r\n»Content-Length: «1, »1\r\n\r\na',
-  ),
-  text(
-    'HTTP response, byte by byte',
-    (response) => readHttp(response),
-    'HTTP/1.1 200 OK\r\n«A: b\r\n»Transfer-Encoding: chunked\r\n\r\n«1\r\na\r\n»0\r\n«C: d\r\n»\r\n',
-  ),
   text('redirect', readRedirect, 'http://«a.»test/«../»«%41»?«b»'),
   text('challenge body', (body) => invisibleDifference(Buffer.from(body), 'ab'), '«a»«\u200b»b'),
 
@@ -264,15 +253,6 @@ function parseJws(payload: string): unknown {
 function readReply(mail: Uint8Array, trusted?: string): Promise<unknown> {
   const resolver = { texts: async () => [`k=ed25519; p=${HASH}`] };
   return readAnswer(mail, { resolver, from: 'ca@b.test', nowMs: 0, ...(trusted && { trusted }) });
-}
-
-function readHttp(chunks: Iterable<string>): unknown {
-  const reader = new ResponseReader({ headBytes: 1 << 16, bodyBytes: 1 << 20 });
-  for (const chunk of chunks) {
-    const answer = reader.push(Buffer.from(chunk));
-    if (answer !== undefined) return answer;
-  }
-  return reader.end();
 }
 
 function readRedirect(location: string): unknown {

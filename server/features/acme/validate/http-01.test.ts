@@ -201,32 +201,58 @@ test('answers that are not well-formed HTTP fail with the reason', async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ['SSH-2.0-OpenSSH_9.2\r\n', /not HTTP\/1\.1: "SSH-2\.0/],
     ['HTTP/2 200 OK\r\n\r\n', /not HTTP\/1\.1/],
-    ['HTTP/1.1 20x OK\r\n\r\n', /not HTTP\/1\.1/],
+    [`HTTP/2.0 200 OK\r\n\r\n${KEY_AUTHORIZATION}`, /not HTTP\/1\.1: "HTTP\/2\.0 200 OK\??"$/],
+    [`RTSP/1.0 200 OK\r\n\r\n${KEY_AUTHORIZATION}`, /not HTTP\/1\.1: "RTSP\/1\.0 200 OK\??"$/],
+    ['HTTP/1.1 20x OK\r\n\r\n', /malformed: Invalid status code$/],
+    ['HTTP/1.1 200 OK\r\nsecret\r\n\r\n', /malformed: Invalid header token$/],
     ['', /closed without a response/],
     ['HTTP/1.1 200 OK\r\nContent-Le', /closed in the middle of the headers/],
     [`HTTP/1.1 200 OK\r\nX: ${'y'.repeat(20_000)}\r\n\r\n`, /headers exceed 16384/],
     ['HTTP/1.1 103 Early Hints\r\n\r\n'.repeat(1000), /headers exceed 16384/],
-    ['HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\nabc', /96 bytes before the end/],
-    ['HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n', /malformed Content-Length/],
+    [
+      `HTTP/1.1 200 OK\r\nX:${' '.repeat(20_000)}y\r\n\r\n${KEY_AUTHORIZATION}`,
+      /headers exceed 16384/,
+    ],
+    ['HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\nabc', /closed before the end of the body$/],
+    [
+      `HTTP/1.1 200 OK\r\nContent-Length: 88\r\n\r\n${KEY_AUTHORIZATION}`,
+      /closed before the end of the body$/,
+    ],
+    ['HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n', /Invalid character in Content-Length$/],
     [
       'HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nab',
-      /malformed Content-Length/,
+      /malformed: Duplicate Content-Length$/,
     ],
     ['HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip\r\n\r\nab', /unknown Transfer-Encoding/],
-    [`${CHUNKED}zz\r\n`, /chunk size .* malformed/],
-    [`${CHUNKED}2\r\nabc\r\n`, /wrong length/],
-    [`${CHUNKED}1${';x'.repeat(300)}\r\n`, /chunk line .* too long/],
-    [`${CHUNKED}0\r\n${'X: y\r\n'.repeat(2000)}`, /trailer .* too long/],
-    [`${CHUNKED}5\r\nab`, /in the middle of a chunked body/],
+    [`${CHUNKED}zz\r\n`, /malformed: Invalid character in chunk size$/],
+    [`${CHUNKED}2\r\nabxy\r\n`, /malformed: Invalid character in chunk size$/],
+    [`${CHUNKED}1${';x'.repeat(9000)}\r\n`, /headers exceed 16384/],
+    [`${CHUNKED}${'0'.repeat(20_000)}`, /headers exceed 16384/],
+    [`${CHUNKED}0\r\n${'X: y\r\n'.repeat(3000)}`, /headers exceed 16384/],
+    [`${CHUNKED}5\r\nab`, /closed before the end of the body$/],
+    [`${CHUNKED}57\r\n${KEY_AUTHORIZATION}\r\n`, /closed before the end of the body$/],
   ];
   for (const [bytes, detail] of cases) expectFailure(await runRaw(bytes), 'connection', detail);
+});
+
+test('a response that switches protocols fails with its status', async () => {
+  for (const fields of ['', 'Connection: upgrade\r\nUpgrade: x\r\n']) {
+    const result = await runRaw(`HTTP/1.1 101 Switching Protocols\r\n${fields}\r\n`, () => {});
+    expectFailure(result, 'incorrectResponse', /status 200, got 101$/);
+  }
+});
+
+test('a large body does not count toward the limit of the headers', async () => {
+  const page = `\r\n\r\n${'x'.repeat(60_000)}`;
+  expectFailure(await runRaw(`HTTP/1.1 200 OK${page}`), 'incorrectResponse', /more than 4096/);
+  expectFailure(await runRaw(`HTTP/1.1 404 No${page}`), 'incorrectResponse', /got 404$/);
 });
 
 test('a reset connection is a connection failure', async () => {
   const result = await runRaw('HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n', (s) =>
     s.resetAndDestroy(),
   );
-  expectFailure(result, 'connection', /connection reset|9 bytes before the end/);
+  expectFailure(result, 'connection', /connection reset|closed before the end of the body/);
 });
 
 test('a name with a private address, and a private address, are refused unless allowed', async () => {
@@ -292,7 +318,10 @@ test('RFC 9112 §6.3: chunked, Content-Length and close-delimited bodies are all
   const chunks = parts.map((part) => `${part.length.toString(16)};x=y\r\n${part}\r\n`).join('');
   const cases = [
     `HTTP/1.1 200 OK\r\nTransfer-Encoding: Chunked\r\n\r\n${chunks}0\r\nTrailer: t\r\n\r\n`,
-    `HTTP/1.1 200 OK\r\nContent-Length: 87, 87\r\n\r\n${KEY_AUTHORIZATION}`,
+    `HTTP/1.1 200 OK\r\nContent-Length: 87\r\n\r\n${KEY_AUTHORIZATION}and more`,
+    `HTTP/1.1 200 OK\nContent-Length: 87\n\n${KEY_AUTHORIZATION}\n`,
+    `HTTP/1.1 200 OK\nTransfer-Encoding: chunked\n\n${chunks}0\r\n\r\n`,
+    `HTTP/1.1 200 OK\r\nUpgrade: h2c\r\nConnection: Upgrade\r\nX: a\r\n b\r\n\r\n${KEY_AUTHORIZATION}`,
     `HTTP/1.0 200 OK\r\n\r\n${KEY_AUTHORIZATION}\n`,
     `HTTP/1.0 200\n\n${KEY_AUTHORIZATION}`,
     `HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 87\r\n\r\n${KEY_AUTHORIZATION}`,

@@ -1,21 +1,18 @@
 // The http-01 challenge (RFC 8555 §8.3; RFC 8738 §4 for IP addresses). Invariant: validation needs
 // a 200 response whose body, ignoring trailing whitespace, is the key authorization. A body reached
 // by a redirect is never quoted, since it may come from a network that the client cannot access.
-// This is the hot path of issuance, so it has its own small HTTP client, which costs about a third
-// as much as node:http for a single request. Never here: certificate checks.
+// Never here: certificate checks.
 
-import type { Socket } from 'node:net';
 import type { ValidationRequest } from '../../../../core/features/acme/contract/validation.ts';
 import { canonicalIp } from '../../../../core/lib/names/ip-address.ts';
 import type { Attempt } from './attempt.ts';
 import { type Connection, connectTo, connectWithTls, type ProbeTools } from './connect.ts';
-import { failed, ProbeFailure, quoted, reasonOf } from './failure.ts';
-import { type HttpAnswer, ResponseReader } from './http-response.ts';
+import { failed, ProbeFailure, quoted } from './failure.ts';
+import { getOnce, type HttpAnswer } from './http-response.ts';
 import {
   challengeTarget,
   type HttpPorts,
   type HttpTarget,
-  hostField,
   redirectTarget,
   urlOf,
 } from './http-target.ts';
@@ -59,9 +56,8 @@ export async function probeHttp01(
 }
 
 function nextTarget(tools: Http01Tools, reply: Reply, mayBeAddress: boolean): HttpTarget {
-  const location = reply.answer.fields.get('location');
+  const { status, location } = reply.answer;
   if (location === undefined) {
-    const status = reply.answer.status;
     throw failed(
       'incorrectResponse',
       `${describeTarget(reply)}: status ${status} without a Location`,
@@ -106,7 +102,7 @@ async function fetchOnce(tools: Http01Tools, attempt: Attempt, target: HttpTarge
   try {
     const { socket, peer } = await connect(tools, attempt, target);
     attempt.begin('connection', `waiting for a response from ${urlOf(target)} [${peer}]`);
-    const answer = await exchange(socket, requestText(target), tools.limits);
+    const answer = await getOnce(socket, target, tools.limits);
     socket.destroy();
     return { answer, target, peer };
   } catch (error) {
@@ -120,39 +116,4 @@ function connect(tools: Http01Tools, attempt: Attempt, target: HttpTarget): Prom
   if (scheme === 'http') return connectTo(tools, attempt, host, port);
   const name = canonicalIp(host) === undefined ? { serverName: host } : {};
   return connectWithTls(tools, attempt, host, port, { ...name, protocol: 'http/1.1' });
-}
-
-/** Sends one request and reads one response. Rejects with a ProbeFailure. */
-function exchange(
-  socket: Socket,
-  text: string,
-  limits: { readonly headBytes: number; readonly bodyBytes: number },
-): Promise<HttpAnswer> {
-  const reader = new ResponseReader(limits);
-  return new Promise((resolve, reject) => {
-    const onClose = (): void => reject(failed('connection', 'connection closed'));
-    const settle = (read: () => HttpAnswer | undefined): void => {
-      try {
-        const answer = read();
-        if (answer === undefined) return;
-        socket.off('close', onClose);
-        resolve(answer);
-      } catch (error) {
-        reject(error);
-        socket.destroy();
-      }
-    };
-    socket.on('data', (chunk: Buffer) => settle(() => reader.push(chunk)));
-    socket.once('end', () => settle(() => reader.end()));
-    socket.on('error', (error) => reject(failed('connection', reasonOf(error))));
-    socket.once('close', onClose);
-    socket.write(text, 'latin1');
-  });
-}
-
-function requestText(target: HttpTarget): string {
-  return (
-    `GET ${target.path} HTTP/1.1\r\nHost: ${hostField(target)}\r\nUser-Agent: akamu\r\n` +
-    'Accept: */*\r\nConnection: close\r\n\r\n'
-  );
 }

@@ -1,137 +1,97 @@
-// Incrementally parses one HTTP/1.1 response (RFC 9112), skipping interim responses.
-// Invariant: the head and body limits bound memory use, and a malformed response is a ProbeFailure.
-// Lines may end in a bare LF, which §2.2 allows and small servers send.
+// Sends a GET on a socket that the address policy has approved, and reads the response.
+// Invariant: the limits bound what is read, and a malformed response is a ProbeFailure.
+// The parser is lenient, because small servers end lines with a bare LF (RFC 9112 §2.2). That is safe
+// only because the socket is never reused.
 
-import { failed, quoted } from './failure.ts';
-import {
-  BodyCollector,
-  type BodyFraming,
-  ChunkedBody,
-  CountedBody,
-  UntilClosed,
-} from './http-body.ts';
+import { type IncomingMessage, request } from 'node:http';
+import type { Socket } from 'node:net';
+import { errorCode } from '../../../../core/lib/errors.ts';
+import { failed, quoted, reasonOf } from './failure.ts';
+import { type HttpTarget, hostField } from './http-target.ts';
+import type { ValidationLimits } from './limits.ts';
 
 export interface HttpAnswer {
   readonly status: number;
-  /** By lower-case name; repeated fields joined with a comma (RFC 9110 §5.2). */
-  readonly fields: ReadonlyMap<string, string>;
+  readonly location: string | undefined;
   /** Empty unless the status is 200, since no other body is needed. */
   readonly body: Buffer;
   /** True if the body was truncated at the limit. */
   readonly truncated: boolean;
 }
 
-interface Head {
-  readonly status: number;
-  readonly fields: ReadonlyMap<string, string>;
-}
+const PROTOCOL = 'HTTP/1.';
 
-const LINE_FEED = 0x0a;
+/** Rejects with a ProbeFailure. The caller must destroy the socket afterwards. */
+export function getOnce(
+  socket: Socket,
+  target: HttpTarget,
+  { headBytes, bodyBytes }: ValidationLimits,
+): Promise<HttpAnswer> {
+  const { promise, resolve, reject } = Promise.withResolvers<HttpAnswer>();
+  const fail = (reason: string): void => reject(failed('connection', reason));
+  const tooLong = `the response headers exceed ${headBytes} bytes`;
+  let response: IncomingMessage | undefined;
+  let body = Buffer.alloc(0);
+  let start = '';
+  let receivedBytes = 0;
 
-export class ResponseReader {
-  /** The heads of interim responses, then the final one. Its size is the limit for all of them. */
-  readonly #heads: Buffer;
-  readonly #body: BodyCollector;
-  #headStart = 0;
-  #headEnd = 0;
-  #head: Head | undefined;
-  #framing: BodyFraming | undefined;
-
-  constructor(limits: { readonly headBytes: number; readonly bodyBytes: number }) {
-    this.#heads = Buffer.alloc(limits.headBytes);
-    this.#body = new BodyCollector(limits.bodyBytes);
+  function finish(): void {
+    resolve({
+      status: response!.statusCode!,
+      location: response!.headers.location,
+      body: body.subarray(0, bodyBytes),
+      truncated: body.length > bodyBytes,
+    });
   }
 
-  /** Consumes a chunk. Returns the response once it is complete. Throws a ProbeFailure. */
-  push(chunk: Buffer): HttpAnswer | undefined {
-    if (this.#framing !== undefined) return this.#pushBody(chunk);
-    const rest = this.#takeHead(chunk);
-    if (rest === undefined) return undefined;
-    if (this.#head!.status !== 200) return this.#answer();
-    this.#framing = framingOf(this.#head!.fields);
-    return this.#pushBody(rest);
+  function onResponse(message: IncomingMessage): void {
+    response = message;
+    const coding = message.headers['transfer-encoding'] ?? 'chunked';
+    if (message.statusCode !== 200) finish();
+    else if (coding.toLowerCase() !== 'chunked')
+      fail(`the response has an unknown Transfer-Encoding ${quoted(coding)}`);
+    message.on('end', finish);
+    message.on('error', () => fail('the connection closed before the end of the body'));
+    message.on('data', (chunk: Buffer) => {
+      body = Buffer.concat([body, chunk]);
+      if (body.length > bodyBytes) finish();
+    });
   }
 
-  /** Called on close. Returns the response if that completes it, or throws a ProbeFailure. */
-  end(): HttpAnswer {
-    if (this.#framing === undefined) {
-      const what = this.#headEnd === 0 ? 'without a response' : 'in the middle of the headers';
-      throw failed('connection', `the connection closed ${what}`);
-    }
-    const missing = this.#framing.ended();
-    if (missing !== undefined) throw failed('connection', missing);
-    return this.#answer();
+  function onError(error: Error & { readonly reason?: string }): void {
+    // Bytes after a complete response do not matter.
+    if (response?.complete) return;
+    if (errorCode(error) === 'HPE_HEADER_OVERFLOW') fail(tooLong);
+    else if (error.reason !== undefined) fail(`the response is malformed: ${error.reason}`);
+    else if (!socket.readableEnded) fail(reasonOf(error));
+    else if (receivedBytes === 0) fail('the connection closed without a response');
+    else fail('the connection closed in the middle of the headers');
   }
 
-  /** Skips interim responses. Once the final head is complete, returns the bytes after it. */
-  #takeHead(chunk: Buffer): Buffer | undefined {
-    for (const [at, byte] of chunk.entries()) {
-      if (this.#headEnd === this.#heads.length) {
-        throw failed('connection', `the response headers exceed ${this.#heads.length} bytes`);
-      }
-      this.#heads[this.#headEnd++] = byte;
-      if (byte !== LINE_FEED) continue;
-      const head = this.#heads.subarray(this.#headStart, this.#headEnd);
-      const [blankLine] = /\n\r?\n$/.exec(head.subarray(-3).toString('latin1')) ?? [];
-      if (blankLine === undefined) continue;
-      this.#head = parseHead(head.toString('latin1', 0, head.length - blankLine.length));
-      this.#headStart = this.#headEnd;
-      // RFC 9110 §15.2: skip any number of interim responses. 101 was not requested, so is final.
-      if (this.#head.status >= 200 || this.#head.status === 101) return chunk.subarray(at + 1);
-    }
-    refuseOtherProtocols(this.#heads.subarray(this.#headStart, this.#headEnd));
-    return undefined;
+  /** `maxHeaderSize` does not count white space, earlier interim responses or chunk sizes. */
+  function checkSize(): void {
+    const contentBytes = body.length + (response?.readableLength ?? 0);
+    if (receivedBytes - contentBytes > headBytes) fail(tooLong);
   }
 
-  #pushBody(chunk: Buffer): HttpAnswer | undefined {
-    const complete = this.#framing!.push(chunk, this.#body);
-    return complete || this.#body.overflowed ? this.#answer() : undefined;
-  }
-
-  #answer(): HttpAnswer {
-    const { status, fields } = this.#head!;
-    return { status, fields, body: this.#body.content(), truncated: this.#body.overflowed };
-  }
-}
-
-function parseHead(text: string): Head {
-  const [statusLine = '', ...lines] = text.split('\n');
-  const status = /^HTTP\/1\.[01] ([1-9]\d\d)(?: |\r?$)/.exec(statusLine)?.[1];
-  if (status === undefined) {
-    throw failed('connection', `the response is not HTTP/1.1: ${quoted(statusLine)}`);
-  }
-  const fields = new Map<string, string>();
-  for (const line of lines) {
-    const colon = line.indexOf(':');
-    // A line without a name continues the one before (obs-fold) or is noise; neither matters here.
-    if (colon <= 0 || line.startsWith(' ') || line.startsWith('\t')) continue;
-    const name = line.slice(0, colon).toLowerCase();
-    const value = line.slice(colon + 1).trim();
-    const earlier = fields.get(name);
-    fields.set(name, earlier === undefined ? value : `${earlier}, ${value}`);
-  }
-  return { status: Number(status), fields };
-}
-
-/** RFC 9112 §6.3: Transfer-Encoding overrides Content-Length; with neither, read until close. */
-function framingOf(fields: ReadonlyMap<string, string>): BodyFraming {
-  const coding = fields.get('transfer-encoding');
-  if (coding !== undefined) {
-    if (coding.toLowerCase() === 'chunked') return new ChunkedBody();
-    throw failed('connection', `the response has an unknown Transfer-Encoding ${quoted(coding)}`);
-  }
-  const length = fields.get('content-length');
-  if (length === undefined) return new UntilClosed();
-  const [first = '', ...others] = length.split(',').map((part) => part.trim());
-  if (!/^\d{1,15}$/.test(first) || others.some((other) => other !== first)) {
-    throw failed('connection', `the response has a malformed Content-Length ${quoted(length)}`);
-  }
-  return new CountedBody(Number(first));
-}
-
-/** Rejects a response that does not start like HTTP immediately, without waiting for a timeout. */
-function refuseOtherProtocols(head: Buffer): void {
-  const start = 'HTTP/1.';
-  if (start.startsWith(head.toString('latin1', 0, start.length))) return;
-  throw failed('connection', `the response is not HTTP/1.1: ${quoted(head.toString('latin1'))}`);
+  request({
+    createConnection: () => socket,
+    path: target.path,
+    headers: { Host: hostField(target), 'User-Agent': 'akamu', Accept: '*/*', Connection: 'close' },
+    maxHeaderSize: headBytes,
+    insecureHTTPParser: true,
+  })
+    .on('response', onResponse)
+    .on('upgrade', onResponse)
+    .on('error', onError)
+    .end();
+  // This listener runs before the parser, which also accepts other protocols and versions.
+  socket.on('data', (chunk: Buffer) => {
+    if (start.length < PROTOCOL.length) start += chunk.toString('latin1');
+    if (!PROTOCOL.startsWith(start.slice(0, PROTOCOL.length)))
+      fail(`the response is not HTTP/1.1: ${quoted(start.split('\n', 1)[0]!)}`);
+    receivedBytes += chunk.length;
+    process.nextTick(checkSize);
+  });
+  return promise;
 }

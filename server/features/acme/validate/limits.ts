@@ -23,7 +23,7 @@ export interface ValidationLimits extends DnsLimits {
   /** RFC 8555 §8.3 sets no limit; the large public CAs follow ten. */
   readonly redirects: number;
   readonly addressesPerHost: number;
-  /** The size of a response's status line and headers, including interim responses. */
+  /** The size of a response without its content: headers, interim responses and chunk sizes. */
   readonly headBytes: number;
   /** A key authorization is about 90 bytes, so a longer body than this cannot be one. */
   readonly bodyBytes: number;
