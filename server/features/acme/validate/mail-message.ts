@@ -1,7 +1,9 @@
-// Parses an email (RFC 5322, RFC 2045 to 2047) into its header fields and plain text parts.
-// Invariant: each byte maps to one character, so the signed bytes can be recovered. Sizes, depth
-// and counts are bounded. Never here: what a mail means, or who signed it (dkim.ts).
+// Parses an email (RFC 5322) into its raw header fields and its body, and extracts its text.
+// Invariant: each byte maps to one character, so the signed bytes can be recovered. The text comes
+// only from the body that DKIM hashes. Never here: what a mail means, or who signed it (dkim.ts).
 
+import { errorMessage } from '../../../../core/lib/errors.ts';
+import { bad, type Reading } from '../../../../core/lib/json.ts';
 import { trimBlanks } from './blanks.ts';
 
 /** A header field. `raw` includes the name, any folding and the final line break. */
@@ -13,7 +15,7 @@ export interface HeaderField {
   readonly raw: string;
 }
 
-/** A mail, or a part of one. Lines end with CRLF. */
+/** A mail. Lines end with CRLF. */
 export interface Entity {
   readonly fields: readonly HeaderField[];
   readonly body: string;
@@ -21,52 +23,19 @@ export interface Entity {
 
 const MAX_FIELDS = 500;
 const MAX_HEADER = 128 * 1024;
-/** Limits on the nesting depth and the total number of MIME parts. */
-const MAX_DEPTH = 8;
-const MAX_PARTS = 100;
+/** Each line costs the MIME parser a promise. A mail of the maximum size in base64 has 14,000. */
+const MAX_LINES = 50_000;
+const MIME_LIMITS = { maxNestingDepth: 16, maxPartCount: 500, maxHeadersSize: 2 * MAX_HEADER };
 /** The line that local delivery prepends: `From alice@example.com Mon Dec 21 …`. */
 const ENVELOPE = /^From [^\r\n]*\r\n/;
 const FIELD = /^([!-9;-~]+)[ \t]*:/;
 
 /** Parses a mail with CRLF or LF line endings, or returns the reason why it cannot. */
 export function readMail(bytes: Uint8Array): Entity | string {
-  const text = Buffer.from(bytes).toString('latin1').replace(/\r?\n/g, '\r\n');
-  return readEntity(text.replace(ENVELOPE, ''));
-}
-
-/** All values of a header field, from the top. */
-export function headerValues({ fields }: Entity, name: string): readonly string[] {
-  return fields.filter((field) => field.name === name).map(({ value }) => value);
-}
-
-/** The content of the text/plain parts, excluding attachments. */
-export function plainTexts(mail: Entity): readonly string[] {
-  const texts: string[] = [];
-  let parts = 0;
-  const visit = (entity: Entity, depth: number): void => {
-    if (depth > MAX_DEPTH || ++parts > MAX_PARTS) return;
-    const [type = 'text/plain'] = headerValues(entity, 'content-type');
-    const [disposition = ''] = headerValues(entity, 'content-disposition');
-    if (/^multipart\//i.test(type)) {
-      for (const part of partsOf(entity.body, boundaryIn(type))) visit(part, depth + 1);
-    } else if (/^text\/plain\b/i.test(type) && !/^attachment\b/i.test(disposition)) {
-      texts.push(decoded(entity));
-    }
-  };
-  visit(mail, 0);
-  return texts;
-}
-
-/** Text of a header field with its encoded words decoded (RFC 2047), as far as it is ASCII. */
-export function decodedWords(text: string): string {
-  const word = /=\?[\w*-]+\?([QB])\?([^?\s]*)\?=/gi;
-  return text.replace(/\?=[ \t]+=\?/g, '?==?').replace(word, (_, how: string, content: string) => {
-    if (how.toUpperCase() === 'B') return fromBase64(content);
-    return fromQuoted(content.replaceAll('_', ' '));
-  });
-}
-
-function readEntity(text: string): Entity | string {
+  const text = Buffer.from(bytes)
+    .toString('latin1')
+    .replace(/\r?\n/g, '\r\n')
+    .replace(ENVELOPE, '');
   // Without an empty line, everything is header. If it starts with one, everything is body.
   const end = text.startsWith('\r\n') ? -2 : text.indexOf('\r\n\r\n');
   const header = end === -1 ? text : text.slice(0, end + 2);
@@ -82,35 +51,31 @@ function readEntity(text: string): Entity | string {
   return { fields, body: end === -1 ? '' : text.slice(end + 4) };
 }
 
-function boundaryIn(type: string): string | undefined {
-  const [, quoted, plain] = /;\s*boundary\s*=\s*(?:"([^"]*)"|([^\s;"]+))/i.exec(type) ?? [];
-  return quoted ?? plain;
+/** All values of a header field, from the top. */
+export function headerValues({ fields }: Entity, name: string): readonly string[] {
+  return fields.filter((field) => field.name === name).map(({ value }) => value);
 }
 
-/** RFC 2046 §5.1.1: text before the first boundary and after the last one is ignored. */
-function partsOf(body: string, boundary: string | undefined): readonly Entity[] {
-  if (boundary === undefined || boundary === '') return [];
-  const [, ...sections] = `\r\n${body}`.split(`\r\n--${boundary}`);
-  const last = sections.findIndex((section) => section.startsWith('--'));
-  return sections.slice(0, last === -1 ? undefined : last).flatMap((section) => {
-    const start = section.indexOf('\r\n');
-    const part = start === -1 ? 'it is truncated' : readEntity(section.slice(start + 2));
-    return typeof part === 'string' ? [] : [part];
-  });
-}
-
-function decoded(entity: Entity): string {
-  const [encoding = ''] = headerValues(entity, 'content-transfer-encoding');
-  if (/^base64\b/i.test(encoding)) return fromBase64(entity.body);
-  return /^quoted-printable\b/i.test(encoding) ? fromQuoted(entity.body) : entity.body;
-}
-
-function fromBase64(text: string): string {
-  return Buffer.from(text, 'base64').toString('latin1');
-}
-
-function fromQuoted(text: string): string {
-  return text
-    .replace(/=[ \t]*\r\n/g, '')
-    .replace(/=([0-9A-F]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+/**
+ * The decoded text, without attachments and attached messages. HTML counts only as a part of its own
+ * beside plain text, never alone or as an alternative.
+ */
+export async function textOf({ fields, body }: Entity): Promise<Reading<string>> {
+  if (body.split('\n', MAX_LINES + 1).length > MAX_LINES)
+    return bad(`it has more than ${MAX_LINES} lines`);
+  // The header is rebuilt, so that the two parsers cannot disagree on where the body starts.
+  const header = fields
+    .filter(({ name }) => name.startsWith('content-'))
+    .map(({ name, value }) => `${name}: ${value}\r\n`);
+  const bytes = Buffer.from(`${header.join('')}\r\n${body}`, 'latin1');
+  const { default: PostalMime } = await import('postal-mime');
+  try {
+    const { text = '' } = await PostalMime.parse(bytes, {
+      ...MIME_LIMITS,
+      forceRfc822Attachments: true,
+    });
+    return { ok: true, value: text };
+  } catch (error) {
+    return bad(`its body cannot be read: ${errorMessage(error)}`);
+  }
 }

@@ -113,6 +113,38 @@ test('§3.2, item 7: a response that is in an attachment, only in HTML, or unter
   assert.is(await responseIn(HEADER), undefined);
 });
 
+test('a response in a forwarded message, or outside the parts, is ignored', async () => {
+  const forwarded = `From: bob@example.com\n\n${BLOCK}`;
+  const multipart = (subtype: string, part: string): string =>
+    `Content-Type: multipart/${subtype}; boundary=b\n\n--b\nContent-Type: text/plain\n\nHello\n--b\n${part}`;
+  for (const body of [
+    `Content-Type: message/rfc822\n\n${forwarded}`,
+    multipart('mixed', `Content-Type: message/rfc822\n\n${forwarded}--b--`),
+    multipart(
+      'mixed',
+      `Content-Type: message/rfc822\nContent-Disposition: inline\n\n${forwarded}--b--`,
+    ),
+    multipart('digest', `\n${forwarded}--b--`),
+    multipart('mixed', `Content-Disposition: ATTACHMENT; filename=a.txt\n\n${BLOCK}--b--`),
+    multipart('alternative', `Content-Type: text/html\n\n<pre>\n${BLOCK}</pre>\n--b--`),
+    multipart('mixed', `\n--b--\n${BLOCK}`),
+    `Content-Type: multipart/mixed; boundary=b\n\n${BLOCK}--b\n\nHello\n--b--`,
+  ]) {
+    assert.is(await responseIn(`${HEADER}\n${body}`), undefined, body);
+  }
+});
+
+test('a header field, which DKIM need not cover, never counts as text', async () => {
+  const folded = BLOCK.trim().replaceAll('\n', '\n ');
+  for (const field of [
+    `Content-Description: a\n \r\r\n ${folded}`,
+    `Content-Description: a\r\r${BLOCK.trim().replaceAll('\n', '\r')}`,
+    `X: a\n \n ${folded}`,
+  ]) {
+    assert.is(await responseIn(`${HEADER}\n${field}\n\nHello`), undefined, field);
+  }
+});
+
 test('§3.2, item 1: a subject may have any prefix, be folded, and encoded', async () => {
   const half = TOKEN.slice(0, 20);
   const subjects = [
@@ -222,15 +254,32 @@ test('without a trusted server, DKIM is verified directly, and DNS may fail temp
   assert.equal(later, { ok: false, reason: 'not asked', mayPass: true });
 });
 
-test('a huge or deeply nested reply yields no response', async () => {
-  const nested = (depth: number): string => {
-    return `Content-Type: multipart/mixed; boundary=b${depth}\n\n--b${depth}\n${depth === 0 ? `\n${BLOCK}` : nested(depth - 1)}`;
-  };
+test('a reply is read up to each limit of its body, and rejected with the reason beyond it', async () => {
+  const multipart = (id: number): string => `Content-Type: multipart/mixed; boundary=b${id}\n\n`;
+  const nested = (depth: number): string =>
+    depth === 0 ? `\n${BLOCK}` : `${multipart(depth)}--b${depth}\n${nested(depth - 1)}`;
+  const parts = (count: number): string => multipart(0) + `--b0\n\n${BLOCK}`.repeat(count);
+  const fields = (count: number): string =>
+    `${multipart(0)}--b0\n${'A: b\n'.repeat(count)}\n${BLOCK}`;
+  const lines = (count: number): string => '\n'.repeat(count) + BLOCK;
+  for (const [within, beyond, reason] of [
+    [nested(16), nested(17), /nesting depth of 16/],
+    [parts(499), parts(500), /part count of 500/],
+    [fields(4_000), fields(5_000), /header size of 262144/],
+    [lines(49_990), lines(50_010), /more than 50000 lines/],
+  ] as const) {
+    assert.is(await responseIn(`${HEADER}\n${within}`), DIGEST);
+    const answer = await read(`${HEADER}\n${beyond}`);
+    assert.match((answer.ok && answer.value.fault) || 'none', reason);
+    assert.not.match(JSON.stringify(answer), DIGEST);
+  }
+});
+
+test('a huge reply yields no response', async () => {
   const long = [
     `${HEADER}\n\n${' '.repeat(900_000)}x`,
     `${HEADER}\n\n${'\n'.repeat(900_000)}`,
     `${HEADER}\nContent-Type: multipart/mixed; boundary=a\n\n${'--a\n\n'.repeat(100_000)}`,
-    `${HEADER}\n${nested(1000)}`,
     `${HEADER.replace(/From: .*/, () => `From: "${'\\"'.repeat(50_000)}`)}\n\n`,
     `Authentication-Results: ${'('.repeat(60_000)}${')'.repeat(60_000)}x\n${HEADER}\n\n`,
     `${HEADER}\nX: ${'a'.repeat(200_000)}\n\n`,

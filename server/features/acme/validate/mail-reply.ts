@@ -12,7 +12,7 @@ import type { Resolver } from '../../../../io/dns/resolver.ts';
 import { reportsDkimPass } from './authentication-results.ts';
 import { verifyDkim } from './dkim.ts';
 import { messageIdOf } from './email-reply-00.ts';
-import { decodedWords, type Entity, headerValues, plainTexts, readMail } from './mail-message.ts';
+import { type Entity, headerValues, readMail, textOf } from './mail-message.ts';
 
 export type MailAnswer = Omit<MailReplyCommand, 'kind'>;
 
@@ -46,7 +46,7 @@ export async function readAnswer(
   if (twice !== undefined) return bad(`the email has more than one "${twice}" header`);
   const long = SINGLE.find((name) => (headerValues(mail, name)[0] ?? '').length > MAX_VALUE);
   if (long !== undefined) return bad(`the email's "${long}" header is too long`);
-  const token = tokenIn(mail);
+  const token = await tokenIn(mail);
   if (token === undefined)
     return bad('the Subject header is not a reply to an ACME challenge from this CA');
   const from = senderOf(mail);
@@ -57,16 +57,17 @@ export async function readAnswer(
   const failure = await authenticateSender(mail, domainOf(from), options);
   if (failure?.mayPass) return { ok: false, ...failure };
   if (failure !== undefined) return { ok: true, value: { ...answer, fault: failure.reason } };
-  const response = plainTexts(mail)
-    .map(responseIn)
-    .find((found) => found !== undefined);
+  const text = await textOf(mail);
+  if (!text.ok) return { ok: true, value: { ...answer, fault: text.reason } };
+  const response = responseIn(text.value);
   return { ok: true, value: { ...answer, ...(response !== undefined && { response }) } };
 }
 
 /** The token after the subject's label, however encoded or folded. Any prefix is ignored. */
-function tokenIn(mail: Entity): string | undefined {
+async function tokenIn(mail: Entity): Promise<string | undefined> {
+  const { decodeWords } = await import('postal-mime');
   const [subject = ''] = headerValues(mail, 'subject');
-  return /ACME:([\w-]+)/.exec(decodedWords(subject).replace(/\s+/g, ''))?.[1];
+  return /ACME:([\w-]+)/.exec(decodeWords(subject).replace(/\s+/g, ''))?.[1];
 }
 
 /** The one address in From, in canonical form. */
