@@ -7,7 +7,10 @@ import { connectTo, Session } from './session.ts';
 import { SigningKey } from './signing-key.ts';
 import { openTestbed } from './testbed.ts';
 
-/** Registers an account at one node with a nonce from another, and counts the badNonce errors. */
+/**
+ * Posts to one node with a nonce from another, and counts the badNonce errors. The payload is invalid,
+ * because a write would wait for peers, and on slow links its forwarding could then time out.
+ */
 async function badNonces(baseUrl: string, nonceOrigin: string, origin: string): Promise<number> {
   const [issuer, receiver] = [connectTo([nonceOrigin]), connectTo([origin])];
   const session = new Session(`${baseUrl}/acme/directory`, {
@@ -19,7 +22,9 @@ async function badNonces(baseUrl: string, nonceOrigin: string, origin: string): 
   });
   try {
     const { newAccount } = await session.directory();
-    await session.post({ key: new SigningKey() }, newAccount, { termsOfServiceAgreed: true });
+    const payload = { onlyReturnExisting: 'yes' };
+    const { body } = await session.post({ key: new SigningKey() }, newAccount, payload);
+    assert.match(body, 'onlyReturnExisting', 'the request must get past the check of its nonce');
     return session.tally.badNonces;
   } finally {
     issuer.close();
