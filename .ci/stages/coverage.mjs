@@ -6,8 +6,8 @@
 
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
-import { stripTypeScriptTypes } from 'node:module';
 import { join, relative } from 'node:path';
+import { transformSync } from 'esbuild';
 import { isTestCode } from '../../tools/build/test-code.ts';
 
 /** Minimum line coverage in percent. The benchmarks are developer tools, and have no threshold. */
@@ -52,9 +52,8 @@ function sourcesOf(folder) {
 function linesOf(path) {
   const known = covered.get(path);
   if (known !== undefined) return { total: known.total, covered: known.covered };
-  const emitted = stripTypeScriptTypes(readFileSync(path, 'utf8'));
-  const code = emitted.split('\n').filter((line) => !/^\s*(?:\/\/|\/?\*|$)/.test(line));
-  return { total: code.length, covered: 0 };
+  const { code } = transformSync(readFileSync(path, 'utf8'), { loader: 'ts' });
+  return { total: code.split('\n').filter(Boolean).length, covered: 0 };
 }
 
 function print({ folder, threshold, files, total, percent, isEnough }) {

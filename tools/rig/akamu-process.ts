@@ -206,8 +206,8 @@ export class AkamuProcess extends ServerProcess {
 
   override launch(nodeArguments: readonly string[] = this.#options.nodeArguments ?? []): void {
     const { program = ENTRY_POINT, clock } = this.#options;
-    // Release 0.10 has no `ca create`, and creates its CAs at the first start.
-    if (program === ENTRY_POINT) this.createCas();
+    // Release 0.10 has no version.txt and no `ca create`, and creates its CAs at the first start.
+    if (program === ENTRY_POINT || existsSync(join(program, '../version.txt'))) this.createCas();
     super.launch([
       HEAP_FLAG,
       ...(clock?.nodeArguments ?? []),
