@@ -9,7 +9,7 @@ import { digestAfter } from './digest-state.ts';
 import { manifestAfter } from './manifest.ts';
 import type { Dot, Origin, StoredRecord } from './record.ts';
 import { type ReplicaState, type ReplicaUpdate, vectorOf } from './replica.ts';
-import { entriesAhead } from './version-vector.ts';
+import { entriesAhead, withDot } from './version-vector.ts';
 import type { View } from './view.ts';
 
 /**
@@ -42,6 +42,9 @@ export function adoptOrphans(
   // A running scrub has to account for the changed dots.
   const counted = digestAfter(state, hash, steps);
   const manifest = manifestAfter(state, put);
-  const settled = { ...state, ...counted, seq, ahead: remaining, manifest, generation };
+  // Peers may still have a tombstone under its old dot after we purge it. It must not come back.
+  const tombstones = found.flat().filter((record) => state.schema.isTombstone(record));
+  const adopted = tombstones.reduce((dots, { dot }) => withDot(dots, dot), state.adopted);
+  const settled = { ...state, ...counted, seq, ahead: remaining, adopted, manifest, generation };
   return { state: settled, put, remove: [] };
 }
