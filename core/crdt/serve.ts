@@ -70,12 +70,13 @@ interface Stream {
   readonly isComplete: boolean;
 }
 
-/** Builds the delta that answers a sync request. */
+/** Builds the delta that answers a sync request. Its digest starts no earlier than `firstDay`. */
 export function serve(
   state: ReplicaState,
   view: View,
   request: SyncRequest,
   limits: DeltaLimits,
+  firstDay = 0,
 ): Delta {
   assert(
     limits.records >= 1 && limits.records <= MAX_DELTA_RECORDS,
@@ -101,7 +102,7 @@ export function serve(
     records: filled.records,
     gcWatermark: state.gcWatermark,
     next: filled.next && carryOver(state, filled.next, since),
-    complete: isComplete ? { vector: vectorOf(state), digest: digestOf(state) } : null,
+    complete: isComplete ? { vector: vectorOf(state), digest: digestOf(state, firstDay) } : null,
     scan: request.scan && list(state, view, request.scan.after, limits),
     clockMs: state.clockMs,
     isEstablished: state.isEstablished,
@@ -314,8 +315,8 @@ function list(state: ReplicaState, view: View, after: Position, limits: DeltaLim
   return scrubbed(state.manifest, { after, through, vector: vectorOf(state), records });
 }
 
-function digestOf(state: ReplicaState): NonNullable<Delta['complete']>['digest'] {
-  const day = compareDay(state);
+function digestOf(state: ReplicaState, firstDay: number): NonNullable<Delta['complete']>['digest'] {
+  const day = Math.max(compareDay(state), firstDay);
   return { day, sum: hasComparableDigest(state) ? digestFrom(state.digest, day) : null };
 }
 

@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { digestFrom } from '../../crdt/digest.ts';
 import { replicaFrom } from '../../crdt/metadata.ts';
 import type { StoredRecord } from '../../crdt/record.ts';
+import { DAY_MS } from '../../lib/time.ts';
 import { SCHEMA } from '../../modules.ts';
 import { Client, read } from '../../testing/client.ts';
 import { Cluster, descriptorOf } from '../../testing/cluster.ts';
@@ -114,5 +115,26 @@ test('an operator lost while the node runs is noticed by the purge and comes bac
   assert.is(digestOf(b), digestOf(a));
   assert.is(errorsOf(b).filter((message) => /a record is missing/.test(message)).length, 1);
 });
+
+for (const loser of ['a', 'b']) {
+  test(`${loser} recovers a lost record although a wrong clock has expired days to come on b`, () => {
+    const cluster = new Cluster(['a', 'b']);
+    Client.registered(cluster.rig('a'));
+    cluster.run(3);
+    const b = cluster.rig('b');
+    b.metadata.set('replica/horizon', String(Math.floor(b.now.wallMs / DAY_MS) + 40));
+    const lost = loseOne(cluster.rig(loser).database, 'account');
+    // Without a stored digest, the scrub notices no loss. Only a comparison with the peer does.
+    cluster.rig(loser).metadata.set('replica/uncounted', '1');
+    for (const [node, { database, metadata }] of cluster.rigs)
+      cluster.restart(node, { database, metadata });
+    cluster.run(10);
+    assert.ok(cluster.rig(loser).database.has(lost));
+    for (const rig of cluster.rigs.values()) {
+      const { members } = read(rig.administer({ kind: 'status' })!).body;
+      assert.is(members[0].digest, 'equal');
+    }
+  });
+}
 
 test.run();
