@@ -3,7 +3,6 @@
 
 import { stoppedLog } from '../../core/features/issuance-log/status.ts';
 import { retentionStatus } from '../../core/features/retention/status.ts';
-import { nodeNames } from '../../core/gossip/members/names.ts';
 import type { Input } from '../../core/modules.ts';
 import { labelOf } from '../../core/runtime/labels.ts';
 import type { Metrics } from '../../io/metrics.ts';
@@ -12,7 +11,7 @@ import { countAcmeEffect } from '../features/acme/metrics.ts';
 import {
   clusterMeter,
   countPeerInput,
-  showPeerNames,
+  showPeers,
   showSecretRotations,
 } from '../features/cluster/metrics.ts';
 import { measurePruning } from '../features/retention/metrics.ts';
@@ -67,7 +66,7 @@ export function exposition(
     }
     measureCluster(gauges, node?.settingsDrift, membership?.channel.stats());
     const gossip = node?.context.gossip;
-    if (gossip && gauges) showPeerNames(metrics, gauges, nodeNames(gossip.membership));
+    if (gossip !== undefined) showPeers(metrics, gossip);
     if (node !== undefined) measurePruning(metrics, retentionStatus(node.context));
     showSecretRotations(metrics, engine.secret.current);
     if (store !== undefined) measureStore(store.stats());
