@@ -5,7 +5,7 @@
 
 import { DUPLICATE_FIX } from '../../../../core/gossip/members/duplicates.ts';
 import { explainOtherProtocol } from '../../../../core/gossip/versions/protocol.ts';
-import type { NextStep } from '../../../../core/lib/explanation.ts';
+import type { Advice, NextStep } from '../../../../core/lib/explanation.ts';
 import { formatDuration, formatOffset, pluralize } from '../../../../core/lib/time.ts';
 import { OUTDATED_PEER, OUTDATED_SECRET } from '../../../../io/peer/contact-errors.ts';
 import { ONE_WAY_FIX, oneWayText } from '../../../../io/peer/one-way-links.ts';
@@ -74,12 +74,12 @@ export const REMOVED_FIX: NextStep = {
   command: 'akamu node rejoin',
 };
 
-export const SHARED_NAME_FIX: NextStep = {
+const SHARED_NAME_FIX: NextStep = {
   fix: "list each node's own address in [gossip] peers, instead of a name that nodes share, then run",
   command: 'akamu reload',
 };
 
-export const NO_SOURCE_FIX: NextStep = {
+const NO_SOURCE_FIX: NextStep = {
   fix: 'start its peers. If they are lost or never had data, run',
   command: 'akamu node stop-waiting',
 };
@@ -130,6 +130,16 @@ export function healthOf(status: ClusterStatus): Health {
   };
 }
 
+/** Advice for a node that has not synced. It is `stop-waiting` only if no other cause is known. */
+export function adviseWait(
+  wait: Pick<ClusterStatus, 'sharedNames' | 'secretRefusedBy' | 'awaitsData' | 'source'>,
+  protocolMismatch: Advice | undefined,
+): Advice | undefined {
+  if (wait.sharedNames.length > 0) return SHARED_NAME_FIX;
+  if (wait.secretRefusedBy.length > 0) return OUTDATED_SECRET;
+  return wait.awaitsData && wait.source === null ? (protocolMismatch ?? NO_SOURCE_FIX) : undefined;
+}
+
 export function reachableText({ reachable, nodes }: Health): string {
   return `${reachable} of ${pluralize(nodes.length, 'node')} reachable`;
 }
@@ -150,10 +160,10 @@ function ownState(status: ClusterStatus): NodeState {
     return { ...self, ...outdatedSecret(node, OUTDATED_SECRET.problem, OUTDATED_SECRET.fix) };
   if (ready && hasOddSetting(status, node)) return { ...self, ...SETTINGS_DIFFER };
   if (ready) return { ...self, text: 'ready', tone: 'good' };
-  const hasOtherCause =
-    status.sharedNames.length > 0 ||
-    status.members.some((each) => each.otherProtocol !== undefined);
-  const hasNoSource = status.awaitsData && !status.source && !hasOtherCause;
+  const refused = status.members.find(({ otherProtocol }) => otherProtocol !== undefined);
+  const mismatch = refused && judgeMember(status, refused).problem;
+  // Any other advice comes with a problem of its own.
+  const hasNoSource = adviseWait(status, mismatch) === NO_SOURCE_FIX;
   const awaited = hasNoSource ? status.missingPeers.join(', ') : undefined;
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}${awaited ? ` (${awaited})` : ''}`;
   const cutOffFix = status.isCutOff && { fix: 'start or reconnect a peer' };
