@@ -151,10 +151,7 @@ test('a new node does not serve without the data of a cluster that it cannot syn
   assert.not(cluster.rig('c').node.ready);
   const refused = administer(cluster.rig('c'), { kind: 'stop-waiting' });
   assert.is(refused.status, 409);
-  assert.match(
-    refused.body['error'],
-    `speaks protocol ${PROTOCOL} and this node protocol ${PROTOCOL + 1}`,
-  );
+  assert.match(refused.body['error'], 'runs an older release, which cannot sync with this node');
   assert.not(
     cluster.rig('c').logs.some(({ fields }) => /stop-waiting/.test(String(fields?.['fix']))),
   );
@@ -163,7 +160,7 @@ test('a new node does not serve without the data of a cluster that it cannot syn
 test('a rekey is refused while a member could not fetch its share', () => {
   const cluster = mixed(PROTOCOL - 1);
   const attempt = () => administer(cluster.rig('a'), { kind: 'rekey-members' });
-  assert.match(attempt().body['error'], `http://c speaks protocol ${PROTOCOL - 1}`);
+  assert.match(attempt().body['error'], 'http://c runs an older release');
   restart(cluster, 'c', PROTOCOL);
   cluster.run(2);
   assert.is(attempt().status, 200);

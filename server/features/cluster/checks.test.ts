@@ -58,11 +58,11 @@ test('a node with an outdated secret is told that, and does not blame its peers'
   }
 });
 
-test('a peer with another protocol is reported with both, and with the node to upgrade', () => {
-  for (const [otherProtocol, older] of [
-    [0, 'that node'],
-    [4, 'that node'],
-    [6, 'this node'],
+test('a peer with another protocol is reported as older or newer, with the node to upgrade', () => {
+  for (const [otherProtocol, age, older] of [
+    [0, 'an older', 'that node'],
+    [4, 'an older', 'that node'],
+    [6, 'a newer', 'this node'],
   ] as const) {
     const [finding, ...others] = findingsOf({
       protocol: 5,
@@ -72,10 +72,7 @@ test('a peer with another protocol is reported with both, and with the node to u
       [finding!.code, finding!.subject, finding!.command, others],
       ['node-unreachable', 'B', undefined, []],
     );
-    assert.match(
-      finding!.details![0]!,
-      `speaks protocol ${otherProtocol} and this node protocol 5`,
-    );
+    assert.match(finding!.details![0]!, `runs ${age} release, which cannot sync with this node`);
     assert.is(finding!.message, 'Node beta speaks another protocol');
     assert.match(finding!.fix, `upgrade ${older}`);
     assert.not.match(finding!.fix, 'remove');

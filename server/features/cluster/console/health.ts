@@ -216,7 +216,7 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
       otherProtocol,
     );
     const problem: Problem = { code: 'node-unreachable', subject: node, text, fix };
-    return { text: `protocol ${otherProtocol}`, tone: 'bad', problem };
+    return { text: 'incompatible', tone: 'bad', problem };
   }
   if (reachable !== true && !blocked) {
     const text = reachable === null ? 'no contact since start' : 'unreachable';
