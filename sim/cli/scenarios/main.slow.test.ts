@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
@@ -9,8 +8,8 @@ import { type ActorKind, OPERATIONS } from '../../scenario/operations.ts';
 import { readScenario } from '../../scenario/scenario.ts';
 import { membersOf, VERBS, type Verb } from '../../scenario/verbs.ts';
 
-const HERE = dirname(fileURLToPath(import.meta.url));
-const FOLDER = resolve(HERE, '../../../../scenarios');
+const HERE = import.meta.dirname;
+const FOLDER = resolve(HERE, '../../../scenarios');
 const SCENARIO = `why = "w"
 expect = "pass"
 
