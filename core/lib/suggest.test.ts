@@ -19,6 +19,13 @@ test('a typo suggests the intended word', () => {
   assert.is(nearest('di', KEYS), 'id');
 });
 
+test('swapped letters count as one typo', () => {
+  assert.is(nearest('lsit', ['last', 'list']), 'list');
+  assert.is(nearest('sevre', ['serve']), 'serve');
+  assert.is(nearest('stauts', ['starts_', 'status']), 'status');
+  assert.is(nearest('lost', ['last_']), undefined);
+});
+
 test('on a tie the first wins', () => {
   assert.is(nearest('ab', ['ac', 'ad']), 'ac');
 });
