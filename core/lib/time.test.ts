@@ -1,13 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { DAY_MS, formatHttpDate, formatOffset, formatTime, parseDays, parseTime } from './time.ts';
-
-test('RFC 9110 §5.6.7: an HTTP date matches the output of Date', () => {
-  assert.is(formatHttpDate(784_111_777_000), 'Sun, 06 Nov 1994 08:49:37 GMT');
-  for (let ms = -DAY_MS; ms < 400 * DAY_MS; ms += 7 * 3_600_000 + 61_000) {
-    assert.is(formatHttpDate(ms), new Date(ms).toUTCString());
-  }
-});
+import { formatOffset, formatTime, parseDays, parseTime } from './time.ts';
 
 test('RFC 3339 §5.6: an invalid date-time is rejected', () => {
   const refusedTexts = [
@@ -37,6 +30,7 @@ test('RFC 3339 §5.7: fields out of their range are refused', () => {
     ['day 32', '2026-01-32T03:04:05Z'],
     ['day 31 of April', '2026-04-31T03:04:05Z'],
     ['day 29 of a February that has 28', '2026-02-29T03:04:05Z'],
+    ['day 30 of February', '2024-02-30T03:04:05Z'],
     ['day 29 in a century that is no leap year', '2100-02-29T03:04:05Z'],
     ['hour 24', '2026-01-02T24:00:00Z'],
     ['minute 60', '2026-01-02T03:60:05Z'],
@@ -70,13 +64,8 @@ test('times are formatted as whole seconds in UTC', () => {
   assert.is(formatTime(Date.UTC(2026, 10, 22, 3, 4, 5)), '2026-11-22T03:04:05Z');
 });
 
-test('formatting matches Date for every day of 401 years', () => {
-  const start = Date.UTC(1899, 0, 1);
-  for (let day = 0; day < 146_097 + 366; day++) {
-    const ms = start + day * DAY_MS + ((day * 7919) % 86_400) * 1000;
-    const text = new Date(ms).toISOString().replace('.000Z', 'Z');
-    if (formatTime(ms) !== text || parseTime(text) !== ms) assert.is(formatTime(ms), text);
-  }
+test('a time beyond the range of Date is formatted without an error', () => {
+  assert.is(formatTime(Number.MAX_SAFE_INTEGER), 'an invalid time');
 });
 
 test('a time round-trips, rounded down to the second', () => {

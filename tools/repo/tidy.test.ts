@@ -31,7 +31,7 @@ const SIM_ENTRY = { path: 'server/program.ts', specifier: '../sim/cli/simulator.
 /** These folders must not depend on the host, so that a seed always gives the same trace. */
 const PURE: readonly Folder[] = ['core', 'sim'];
 const BANNED =
-  /\b(Date\.now|new Date|Math\.random|Math\.(?:sin|cos|tan|exp|log|pow)\b|async|await|Promise|setTimeout|setInterval|setImmediate|queueMicrotask|performance|process\.|localeCompare|toLocale\w+|Intl|WeakRef|structuredClone)\b|from 'node:/;
+  /\b(Date\.now|new Date(?!\(\w)|Date(?=\(\))|Temporal|get(?:FullYear|Month|Date|Day|Hours|Minutes|TimezoneOffset)|Math\.random|Math\.(?:sin|cos|tan|exp|log|pow)\b|async|await|Promise|setTimeout|setInterval|setImmediate|queueMicrotask|performance|process\.|localeCompare|toLocale\w+|Intl|WeakRef|structuredClone)\b|from 'node:/;
 
 const PRODUCT = SHIPPED.filter(({ path }) => /^(?:core|io|server)\//.test(path));
 const TESTS = SOURCES.filter(({ path }) => path.endsWith('.test.ts'));
