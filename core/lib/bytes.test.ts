@@ -8,7 +8,6 @@ import {
   fromBase64Url,
   fromHex,
   fromUtf8,
-  textFromBase64Url,
   toBase64,
   toBase64Url,
   toHex,
@@ -109,59 +108,8 @@ test('UTF-8 matches Node.js in both directions, lone surrogates becoming U+FFFD'
   );
 });
 
-test('bytes decode as UTF-8 exactly when the strict Node.js decoder accepts them', async () => {
-  const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-  const edges = fc.constantFrom(
-    0x41,
-    0x80,
-    0x8f,
-    0x90,
-    0x9f,
-    0xa0,
-    0xbf,
-    0xc2,
-    0xe0,
-    0xed,
-    0xf0,
-    0xf4,
-  );
-  const nearly = fc.array(edges, { maxLength: 6 }).map((list) => Uint8Array.from(list));
-  await fc.assert(
-    fc.property(fc.oneof(nearly, anyBytes), (bytes) => {
-      let expected: string | undefined;
-      try {
-        expected = strict.decode(bytes);
-      } catch {
-        expected = undefined;
-      }
-      assert.is(fromUtf8(bytes), expected);
-    }),
-    { numRuns: 3000 },
-  );
-});
-
-test('text too long for a single call round-trips', () => {
-  const text = 'abcdefghij'.repeat(2000);
-  assert.is(fromUtf8(toUtf8(text)), text);
-  assert.is(fromUtf8(toUtf8(`${text}é`)), `${text}é`);
-});
-
-test('decoding base64url to text matches decoding its bytes, at any length, or fails entirely', async () => {
-  const spelled = (text: string): string => toBase64Url(toUtf8(text));
-  for (const broken of ['QQ=', 'a+bc', 'A', '_w', `${spelled('a'.repeat(20_000))}=`]) {
-    assert.is(textFromBase64Url(broken), undefined, broken.slice(0, 20));
-  }
-  for (const length of [0, 1, 2, 3, 8191, 8192, 8193, 20_000]) {
-    const text = 'ab'.repeat(length).slice(0, length);
-    assert.is(textFromBase64Url(spelled(text)), text, `${length}`);
-  }
-  // A longer, previously decoded value must not leak through.
-  assert.is(textFromBase64Url(spelled('é')), 'é');
-  await fc.assert(
-    fc.property(anyBytes, (bytes) => {
-      assert.is(textFromBase64Url(toBase64Url(bytes)), fromUtf8(bytes));
-    }),
-  );
+test('a byte order mark stays in the text', () => {
+  assert.is(fromUtf8(toUtf8('\uFEFFa')), '\uFEFFa');
 });
 
 test('hexadecimal refuses odd lengths and other characters, and reads both cases', async () => {

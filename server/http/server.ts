@@ -11,6 +11,7 @@ import {
 } from 'node:http';
 import { createServer as createTlsServer, type ServerOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
+import { fromUtf8 } from '../../core/lib/bytes.ts';
 import { errorCode, errorMessage } from '../../core/lib/errors.ts';
 import type { BodyError, WebResponse } from '../../core/lib/web.ts';
 import type { Log } from '../../io/log.ts';
@@ -237,13 +238,9 @@ export function readBody(
   message.on('error', () => {});
 }
 
-const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
 function decode(chunks: readonly Buffer[]): string | BodyError {
   if (chunks.length === 0) return '';
-  try {
-    return UTF8.decode(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks));
-  } catch {
-    return { fault: 'not UTF-8' };
-  }
+  return (
+    fromUtf8(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks)) ?? { fault: 'not UTF-8' }
+  );
 }

@@ -11,7 +11,7 @@
 import { hash } from 'node:crypto';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { refuse } from '../../../core/channel/refusal.ts';
-import { wordAt } from '../../../core/lib/bytes.ts';
+import { fromUtf8, wordAt } from '../../../core/lib/bytes.ts';
 import { isJsonObject, type Json, type JsonObject, parseJson } from '../../../core/lib/json.ts';
 
 export type JsonText = string;
@@ -33,7 +33,6 @@ export const COMPACT = { fromBytes: 1_024, quality: 2 };
 export const QUICK = { fromBytes: 4_096, quality: 1 };
 /** Allows for a delta that contains a record that contains a field, which has its own limit. */
 const MAX_DEPTH = 40;
-const UTF_8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export function packText(json: JsonText, { fromBytes, quality } = COMPACT): Uint8Array {
   const text = Buffer.from(json);
@@ -105,11 +104,7 @@ function textOf(bytes: Uint8Array): JsonText {
 
 /** Fails with `decoding` on invalid UTF-8. */
 export function decodeText(bytes: Uint8Array): string {
-  try {
-    return UTF_8.decode(bytes);
-  } catch {
-    return refuse('decoding', 'the content is not UTF-8');
-  }
+  return fromUtf8(bytes) ?? refuse('decoding', 'the content is not UTF-8');
 }
 
 /** Fails with `decoding`. */
