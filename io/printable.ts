@@ -77,6 +77,11 @@ export function formatDate(ms: number): string {
   return new Date(ms).toISOString().slice(0, 10);
 }
 
+/** The UTC time without its zone, such as `2026-01-31 14:05`. */
+export function formatMinute(ms: number): string {
+  return new Date(ms).toISOString().slice(0, 16).replace('T', ' ');
+}
+
 /** The UTC time, such as `2026-01-31 14:05:09 UTC`. */
 export function formatSecond(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`;

@@ -151,7 +151,3 @@ export function formatFingerprint(fingerprint: string): string {
   const half = (fingerprint.length + 1) / 2;
   return `${fingerprint.slice(0, half)} ${fingerprint.slice(half)}`;
 }
-
-export function formatTimestamp(ms: number): string {
-  return new Date(ms).toISOString().replace('T', ' ').slice(0, 16);
-}

@@ -1,6 +1,7 @@
 // How the console writes times, numbers, names and states. Invariant: all times are UTC.
 
 import { DAY_MS } from '../../core/lib/time.ts';
+import { formatMinute } from '../../io/printable.ts';
 import { type Html, html } from './html.ts';
 
 const HOUR_MS = 3_600_000;
@@ -14,7 +15,7 @@ export function day(ms: number): Html {
 
 export function dateTime(ms: number): Html {
   const text = new Date(ms).toISOString();
-  return html`<time datetime="${text}">${text.replace('T', ' ').slice(0, 16)} UTC</time>`;
+  return html`<time datetime="${text}">${formatMinute(ms)} UTC</time>`;
 }
 
 /** Such as `in 3 days` or `5 hours ago`. */

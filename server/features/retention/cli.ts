@@ -3,7 +3,7 @@
 
 import { withContext } from '../../../core/lib/explanation.ts';
 import { CLOCK_GRACE_MS, pluralize } from '../../../core/lib/time.ts';
-import { formatDate, printableData } from '../../../io/printable.ts';
+import { formatDate, formatMinute, printableData } from '../../../io/printable.ts';
 import { AdminFailure, callRoute, requireAllowed } from '../../cli/admin-client.ts';
 import {
   type Context,
@@ -12,7 +12,7 @@ import {
   type OptionValues,
   UsageError,
 } from '../../cli/command.ts';
-import { daysOption, formatDetails, formatTimestamp } from '../../cli/search-results.ts';
+import { daysOption, formatDetails } from '../../cli/search-results.ts';
 import { confirm, findServer, report, show } from '../../cli/server-command.ts';
 import { RETENTION_DAYS } from './limits.ts';
 import type { Preview, Retention } from './schemas.ts';
@@ -69,7 +69,7 @@ function planText(plan: Plan): string {
   return formatDetails([
     ['retention', days === null ? 'forever' : `${days} days after expiry`],
     ['pruning', stateText(plan)],
-    ['cutoff', beforeMs === null ? null : `${formatTimestamp(beforeMs)} UTC`],
+    ['cutoff', beforeMs === null ? null : `${formatMinute(beforeMs)} UTC`],
     ...previewRows('would delete', preview),
     ['to enable', days === preview.days ? null : howToEnable(preview)],
   ]);
@@ -91,7 +91,7 @@ function previewRows(
   // The cutoff keeps moving, so the archive takes everything that has expired.
   const archive = `akamu cert export FILE --expires-before ${formatDate(Date.now())}`;
   return [
-    [label, `${certificates} that expired before ${formatTimestamp(beforeMs)} UTC`],
+    [label, `${certificates} that expired before ${formatMinute(beforeMs)} UTC`],
     ['to archive', count === 0 ? null : archive],
   ];
 }

@@ -2,7 +2,7 @@
 // certificates are not stored follow them.
 
 import { pluralize } from '../../../core/lib/time.ts';
-import { printable } from '../../../io/printable.ts';
+import { formatMinute, printable } from '../../../io/printable.ts';
 import { parseTimeParameter } from '../../api/search.ts';
 import {
   AdminFailure,
@@ -14,7 +14,7 @@ import {
 import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
 import { writeNewFile } from '../../cli/new-file.ts';
 import { withProgress } from '../../cli/progress.ts';
-import { fetchPages, formatTimestamp } from '../../cli/search-results.ts';
+import { fetchPages } from '../../cli/search-results.ts';
 import { findServer, report, warn } from '../../cli/server-command.ts';
 import { CUT_OFF_HEADER } from '../../http/health.ts';
 import { isIssuedBy, type Query } from '../certificates/api/parameters.ts';
@@ -111,7 +111,7 @@ async function describeGap(
   const { beforeMs, wasWithdrawn, mayHavePruned } = retention;
   const fromMs = parseTimeParameter('endsAfter', query.endsAfter) ?? 0;
   if (mayHavePruned && beforeMs !== null && beforeMs > fromMs)
-    return `any certificates that expired before ${formatTimestamp(beforeMs)} UTC were pruned`;
+    return `any certificates that expired before ${formatMinute(beforeMs)} UTC were pruned`;
   if (wasWithdrawn) return 'certificates may have been pruned under a cutoff that was withdrawn';
   return undefined;
 }

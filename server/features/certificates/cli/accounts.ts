@@ -2,7 +2,7 @@
 // Invariant: an EAB key's secret is printed only once, at creation.
 
 import { pluralize } from '../../../../core/lib/time.ts';
-import { formatDate, printableData, shellWord } from '../../../../io/printable.ts';
+import { formatDate, formatMinute, printableData, shellWord } from '../../../../io/printable.ts';
 import { callRoute, ignoring } from '../../../cli/admin-client.ts';
 import {
   type Context,
@@ -13,7 +13,7 @@ import {
   textOption,
 } from '../../../cli/command.ts';
 import { readRouteOptions } from '../../../cli/route-options.ts';
-import { formatDetails, formatTimestamp, search, showFound } from '../../../cli/search-results.ts';
+import { formatDetails, search, showFound } from '../../../cli/search-results.ts';
 import {
   alreadySuffix,
   confirm,
@@ -61,12 +61,7 @@ export async function listOrders(values: OptionValues, context: Context): Promis
       context,
       found,
       ORDER_TITLES,
-      ({ id, createdMs, state, names }) => [
-        id,
-        formatTimestamp(createdMs),
-        state,
-        names.join(', '),
-      ],
+      ({ id, createdMs, state, names }) => [id, formatMinute(createdMs), state, names.join(', ')],
       ({ state, failure }) =>
         failure || state === 'invalid' ? [`reason: ${failure?.words ?? NO_FAILURE}`] : [],
     );
@@ -78,7 +73,7 @@ export async function listOrders(values: OptionValues, context: Context): Promis
     const names = item.names.join(', ');
     if (isFailed) return [id, failure?.words ?? NO_FAILURE, names];
     const why = failure === null ? '' : `(${failure.type}) `;
-    return [id, formatTimestamp(item.createdMs), item.state, why + names];
+    return [id, formatMinute(item.createdMs), item.state, why + names];
   });
 }
 
@@ -119,7 +114,7 @@ export async function showAccount(values: OptionValues, context: Context): Promi
       ['account', account.id],
       ['state', account.state],
       ['contact', account.contact.map(plainContact).join(', ')],
-      ['created', `${formatTimestamp(account.createdMs)} UTC`],
+      ['created', `${formatMinute(account.createdMs)} UTC`],
       ['enrolled', enrollmentText(account.enrollment)],
       ['token subject', token?.subject ?? null],
       ['token issuer', token?.issuer ?? null],
@@ -154,10 +149,7 @@ export async function showOrder(values: OptionValues, context: Context): Promise
       ['client', order.address ?? null],
       ['user agent', order.userAgent ?? null],
       ['profile', profile],
-      [
-        'created',
-        `${formatTimestamp(order.createdMs)} UTC, expires ${formatTimestamp(order.expiresMs)}`,
-      ],
+      ['created', `${formatMinute(order.createdMs)} UTC, expires ${formatMinute(order.expiresMs)}`],
       ['certificate', order.certificate],
       ...order.authorizations.map(({ name, state, challenges, failure: why }) => {
         const tried = Object.entries(challenges).map((each) => each.join(' '));

@@ -5,7 +5,14 @@ import { isOperatorManaged } from '../../../../core/features/acme/records/same-h
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { SERIAL_DIGITS, serialDigits, serialOf, shortSerial } from '../../../../core/lib/serial.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
-import { formatDate, formatSecond, printable, quote, shellWord } from '../../../../io/printable.ts';
+import {
+  formatDate,
+  formatMinute,
+  formatSecond,
+  printable,
+  quote,
+  shellWord,
+} from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
@@ -22,7 +29,6 @@ import {
   fetchPages,
   formatDetails,
   formatFingerprint,
-  formatTimestamp,
   limitOption,
   showFound,
   timeOption,
@@ -184,7 +190,7 @@ function textOf(certificate: CertificateDetails): string {
   const { serial, state, notBeforeMs, notAfterMs, account, order, ca, key } = certificate;
   const { revokedMs, reason, renewed, profile = null, operator = null, pem } = certificate;
   const { recall, x509 } = certificate;
-  const since = revokedMs === null ? '' : ` since ${formatTimestamp(revokedMs)}, ${reason}`;
+  const since = revokedMs === null ? '' : ` since ${formatMinute(revokedMs)}, ${reason}`;
   // A UPN looks like an email address.
   const upns = x509?.sans.flatMap(({ type, value }) => (type === 'upn' ? value : [])) ?? [];
   const head = formatDetails([
@@ -194,7 +200,7 @@ function textOf(certificate: CertificateDetails): string {
     ['state', `${state}${since}`],
     ['recalled', recall ? `as ${recall.id}, ${revocationText(recall, formatSecond)}` : null],
     ['warning', certificate.coverageGap ? gapText(certificate.coverageGap) : null],
-    ['valid', `${formatTimestamp(notBeforeMs)} to ${formatTimestamp(notAfterMs)} UTC`],
+    ['valid', `${formatMinute(notBeforeMs)} to ${formatMinute(notAfterMs)} UTC`],
     [
       'renewed',
       renewed ? `yes${isOperatorManaged(account) ? '' : ' (by the same account)'}` : 'no',

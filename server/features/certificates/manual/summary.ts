@@ -4,9 +4,9 @@ import { isOperatorManaged } from '../../../../core/features/acme/records/same-h
 import { explanationText } from '../../../../core/lib/explanation.ts';
 import { DAY_MS, formatOffset } from '../../../../core/lib/time.ts';
 import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
-import { printableData } from '../../../../io/printable.ts';
+import { formatMinute, printableData } from '../../../../io/printable.ts';
 import type { Context, OptionValues } from '../../../cli/command.ts';
-import { formatDetails, formatTimestamp } from '../../../cli/search-results.ts';
+import { formatDetails } from '../../../cli/search-results.ts';
 import { note, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import { shownNames } from '../queries/names.ts';
 import { type Output, writesTo } from './files/output.ts';
@@ -57,7 +57,7 @@ export function summaryOf(
     ['usages', [...keyUsages, ...extendedKeyUsages].join(', ')],
     ...ignored.map((label, index) => [index === 0 ? 'left out' : '', label] as const),
     ['added', added.join(', ')],
-    ['valid', `${formatTimestamp(notBeforeMs)} to ${formatTimestamp(notAfterMs)} UTC`],
+    ['valid', `${formatMinute(notBeforeMs)} to ${formatMinute(notAfterMs)} UTC`],
     ['key type', certificate.keyType],
     ['ca', ca],
     ['profile', profile],

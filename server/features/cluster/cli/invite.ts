@@ -10,7 +10,7 @@ import { readPassphrase, requireLength } from '../../../../io/files/passphrase.t
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
-import { shellWord } from '../../../../io/printable.ts';
+import { formatMinute, shellWord } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, operatorPath, textOption } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
@@ -27,7 +27,7 @@ import { machineName, thisMachine } from '../../../host/machine.ts';
 import { auditKeyExport } from '../../ca/cli/key-export.ts';
 import { advertisedUrl } from '../options.ts';
 import { invitationContent } from '../setup/invitation.ts';
-import { formatUtcTime, sealBundle } from '../setup/invitation-file.ts';
+import { sealBundle } from '../setup/invitation-file.ts';
 import { clusterSettings, withChanges } from './cluster-settings.ts';
 import { nodeUrls } from './node-urls.ts';
 
@@ -78,7 +78,7 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
   }
   await auditKeyExport(loaded, context, 'invitation', output.path);
   output.write(bundle);
-  context.stderr(`wrote ${output.path}, valid until ${formatUtcTime(expiresMs)}\n`);
+  context.stderr(`wrote ${output.path}, valid until ${formatMinute(expiresMs)} UTC\n`);
   const result = {
     file: output.path,
     expiresMs,

@@ -5,6 +5,7 @@
 import { hash, randomBytes, scryptSync } from 'node:crypto';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { seal, unseal } from '../../../../io/pki/crypto/sealing.ts';
+import { formatMinute } from '../../../../io/printable.ts';
 
 export interface Invitation {
   readonly expiresMs: number;
@@ -76,16 +77,11 @@ export function openBundle(sealed: Buffer, passphrase: string, nowMs: number): I
   if (nowMs < invitation.expiresMs) return invitation;
   throw new OperatorError({
     problem:
-      `the invitation expired at ${formatUtcTime(invitation.expiresMs)}, and this host's ` +
-      `clock says ${formatUtcTime(nowMs)}`,
+      `the invitation expired at ${formatMinute(invitation.expiresMs)} UTC, and this host's ` +
+      `clock says ${formatMinute(nowMs)} UTC`,
     fix: 'create a new one with',
     command: 'akamu cluster invite',
   });
-}
-
-/** Such as `2026-01-31 14:05 UTC`. */
-export function formatUtcTime(ms: number): string {
-  return `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }
 
 function keyOf(passphrase: string, salt: Uint8Array): Uint8Array {

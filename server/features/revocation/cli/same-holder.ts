@@ -3,9 +3,9 @@
 
 import { withContext } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
+import { formatMinute } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
-import { formatTimestamp } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
 import { accessLines } from '../../certificates/enrollment-text.ts';
 import { exactNameOption } from '../../certificates/queries/names.ts';
@@ -44,7 +44,7 @@ function listedLines({ items, isCapped }: SameHolder): readonly string[] {
   return [
     `Its holder still has ${count}:`,
     ...items.map(({ serial, isNewer, notAfterMs }) => {
-      return `  ${serial}  ${isNewer ? 'newer' : 'older'}, expires ${formatTimestamp(notAfterMs)} UTC`;
+      return `  ${serial}  ${isNewer ? 'newer' : 'older'}, expires ${formatMinute(notAfterMs)} UTC`;
     }),
     `If the holder should lose access, revoke ${items.length === 1 ? 'it' : 'them'} too:`,
     ...items.map(({ serial }) => `  akamu revoke ${serial}`),
