@@ -3,7 +3,7 @@
 
 import type { Schema } from './config.ts';
 import { type ConfigError, type Diagnostic, pointAt } from './error.ts';
-import { indexToml, type Path, type Span, type TomlIndex } from './locate.ts';
+import { indexToml, locateBrokenSetting, type Path, type Span, type TomlIndex } from './locate.ts';
 import { visibleOffsets } from './secrets.ts';
 import type { Violation } from './violation.ts';
 
@@ -14,14 +14,19 @@ export class DiagnosticLocator {
   readonly #schema: Schema;
   readonly #text: string;
   readonly #file: string;
-  readonly #index: TomlIndex;
+  #indexed: TomlIndex | undefined;
   #isVisible: ((offset: number) => boolean) | undefined;
 
   constructor(schema: Schema, text: string, file: string) {
     this.#schema = schema;
     this.#text = text;
     this.#file = file;
-    this.#index = indexToml(text);
+  }
+
+  /** Built on first use, since a file without mistakes needs no positions. */
+  get #index(): TomlIndex {
+    this.#indexed ??= indexToml(this.#text);
+    return this.#indexed;
   }
 
   has(path: Path): boolean {
@@ -48,13 +53,20 @@ export class DiagnosticLocator {
       .map(({ path, at, ...problem }) => ({ span: this.#spanOf(path, at), problem }))
       .sort((left, right) => left.span.start - right.span.start)
       .map(({ span, problem }, index) => {
-        if (index < MAX_LOCATED) return this.errorAt(span, problem);
+        if (index < MAX_LOCATED) return this.#errorAt(span, problem);
         return { file: this.#file, ...problem, line: 0, column: 0, excerpt: [] };
       });
   }
 
-  errorAt(span: Span, problem: Omit<Violation, 'paths'>): ConfigError {
-    this.#isVisible ??= visibleOffsets(this.#schema.keys, this.#text, this.#index);
+  /** The error for invalid TOML, which has no index. */
+  syntaxError(start: number, problem: Omit<Violation, 'paths'>): ConfigError {
+    const locations = locateBrokenSetting(this.#text, start);
+    this.#isVisible = visibleOffsets(this.#schema.keys, this.#text, locations);
+    return this.#errorAt({ start, end: start + 1 }, problem);
+  }
+
+  #errorAt(span: Span, problem: Omit<Violation, 'paths'>): ConfigError {
+    this.#isVisible ??= visibleOffsets(this.#schema.keys, this.#text, this.#index.locations);
     return { file: this.#file, ...problem, ...pointAt(this.#text, span, this.#isVisible) };
   }
 

@@ -24,7 +24,7 @@ function at(value: unknown, path: Path): unknown {
   );
 }
 
-/** The parser finds a key, so the scanner must: with its own name and its own value. */
+/** The parser finds a key, so the index must: with its own name and its own value. */
 function assertLocated(text: string): void {
   const parsed = parse(text, { maxDepth: MAX_DEPTH });
   const index = indexToml(text);
@@ -48,12 +48,6 @@ test('an empty document has no positions', () => {
   assert.is(indexToml('# a = 1').find(['a']), undefined);
 });
 
-test('an unfinished value ends with its line, and the next line is still found', () => {
-  const text = 'a = "unfinished\nb = 2\n';
-  assert.equal(indexToml(text).find(['a'])?.value, { start: 4, end: 15 });
-  assert.equal(indexToml(text).find(['b'])?.value, { start: 20, end: 21 });
-});
-
 test('an array element has its own position', () => {
   const text = 'peers = [\n  "a", # one\n  "b",\n]\n';
   const location = indexToml(text).find(['peers', 1]);
@@ -74,6 +68,7 @@ test('every form of a key is found', () => {
   assertLocated(
     'a = 1979-05-27 07:32:00Z\nb = [ 1, 2, # ]\n 3 ]\n__proto__ = 1\nconstructor.x = 2\n',
   );
+  assertLocated('a = 2023-02-30\nb = 07:32\nc = "\\e\\x41"\n');
   assertLocated('a = {\n  b = 1, # comment }\n  c = { d = "}" },\n}\n[e]\n[e.f]\n');
 });
 
@@ -111,7 +106,7 @@ const piece = fc.oneof(
   fc.constantFrom('1', 'true', '"x"', '[1]', '{}', '{y=1}', '\na = 1', '\n[t]\n', '\n[[l]]\n'),
 );
 
-test('the scanner never throws, and locates everything that the parser accepts', async () => {
+test('indexing never throws, and locates everything that the parser accepts', async () => {
   const valid = { count: 0 };
   await fc.assert(
     fc.property(fc.array(piece, { maxLength: 24 }), (pieces) => {

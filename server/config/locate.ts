@@ -1,9 +1,10 @@
 // Finds the position of every key and value in a TOML 1.1 text, so that any error can point at its
-// source. The TOML parser itself reports positions only for syntax errors.
-// Invariant: never throws and always terminates, on any input. In valid TOML it finds every key
-// that the parser finds, including arrays of tables and dotted, quoted and inline keys.
+// source. smol-toml, which parses the values, reports positions only for syntax errors.
+// Invariant: never throws, and takes linear time. In valid TOML it finds every key, including arrays
+// of tables and dotted, quoted and inline keys.
 
-import { parse } from 'smol-toml';
+import type { AST } from 'toml-eslint-parser';
+import { requirePackage } from '../../io/packages.ts';
 
 /** Keys and array indexes from the root. `['ca', 0, 'key_file']` is `key_file` of the first [[ca]]. */
 export type Path = readonly (string | number)[];
@@ -21,21 +22,35 @@ export interface SourceLocation {
   readonly value: Span | undefined;
 }
 
+/** Every key and element, by its JSON-encoded path. */
+export type Locations = ReadonlyMap<string, SourceLocation>;
+
 export interface TomlIndex {
   /** Ignores array indexes in `path` where the file has a single table instead of an array. */
   readonly find: (path: Path) => SourceLocation | undefined;
-  /** Every key and element, by its JSON-encoded path. */
-  readonly locations: ReadonlyMap<string, SourceLocation>;
+  readonly locations: Locations;
 }
 
 /** Keys nested deeper than this get no position; the reader has the parser reject them. */
 export const MAX_DEPTH: number = 64;
 /** The longest key ID. Every path repeats the names of its tables, so a longer name is cut. */
 const MAX_NAME = 255;
+/** The key that starts a line, and its equals sign. */
+const SETTING_START = /^([ \t]*)([\w.-]+)[ \t]*(=[ \t]*)?/gm;
+/** A string, which may be unfinished, or else the line up to its comment. */
+const VALUE = /^(?:"[^"\r\n]*"?|'[^'\r\n]*'?|[^#\r\n]*)/;
+/** An array's next string, with the separators and comments before it. */
+const ELEMENT = /(?:[\s[,]|#[^\n]*\n)*("[^"\r\n]*"?|'[^'\r\n]*'?)/gy;
 
-/** Indexes the positions of all keys in `text`. */
+/** Indexes the positions of all keys in `text`. Invalid TOML has none. */
 export function indexToml(text: string): TomlIndex {
-  const locations = new TomlScanner(text).scan();
+  const locations = new Map<string, SourceLocation>();
+  for (const statement of statementsOf(text) ?? []) {
+    for (const [path, location] of entriesOf(statement, [])) {
+      const id = JSON.stringify(path);
+      if (!locations.has(id)) locations.set(id, location);
+    }
+  }
   return {
     locations,
     find: (path) =>
@@ -44,198 +59,81 @@ export function indexToml(text: string): TomlIndex {
   };
 }
 
-interface Segment {
-  readonly name: string;
-  readonly span: Span;
+/**
+ * Guesses where the key and the value are in the setting that has a syntax error at `offset`, so
+ * that an excerpt can show them. Finds nothing unless the text above that setting is valid.
+ */
+export function locateBrokenSetting(text: string, offset: number): Locations {
+  const match = [...text.matchAll(SETTING_START)].findLast(({ index }) => index <= offset);
+  const above = match && statementsOf(text.slice(0, match.index));
+  if (match === undefined || above === undefined) return new Map();
+  const [head, indent = '', name = '', equals] = match;
+  const table = above.findLast((each) => each.type === 'TOMLTable')?.resolvedKey ?? [];
+  const path = [...table, ...name.split('.')];
+  if (JSON.stringify(path).length > MAX_NAME) return new Map();
+  const key = spanAt(match.index + indent.length, name);
+  const start = match.index + head.length;
+  const rest = equals === undefined ? '' : text.slice(start);
+  const value = spanAt(start, VALUE.exec(rest)![0]);
+  const locations = new Map([[JSON.stringify(path), { key, value }]]);
+  if (!rest.startsWith('[')) return locations;
+  for (const { 0: whole, 1: string = '', index } of rest.matchAll(ELEMENT)) {
+    const span = spanAt(start + index + whole.length - string.length, string);
+    locations.set(JSON.stringify([...path, locations.size - 1]), { key: span, value: span });
+  }
+  return locations;
 }
 
-class TomlScanner {
-  readonly #text: string;
-  #at = 0;
-  #locations: Map<string, SourceLocation> = new Map();
-  /** How many `[[path]]` headers there were. */
-  #counts: Map<string, number> = new Map();
+type Entry = readonly [path: Path, location: SourceLocation];
 
-  constructor(text: string) {
-    this.#text = text;
-  }
-
-  scan(): ReadonlyMap<string, SourceLocation> {
-    let table: Path = [];
-    if (this.#text.startsWith('\uFEFF')) this.#at = 1;
-    for (;;) {
-      this.#skipBlank();
-      if (this.#at >= this.#text.length) return this.#locations;
-      const before = this.#at;
-      if (this.#text[this.#at] === '[') table = this.#header();
-      else this.#assignment(table, 0);
-      this.#skipLine();
-      // A statement that consumed nothing is not TOML: step over one character and continue.
-      if (this.#at === before) this.#at++;
-    }
-  }
-
-  /** `[a.b]` or `[[a.b]]`. Returns the path of the table that it opens. */
-  #header(): Path {
-    const isArray = this.#text.startsWith('[[', this.#at);
-    this.#at += isArray ? 2 : 1;
-    const segments = this.#dottedKey();
-    let path: Path = [];
-    for (const [index, { name, span }] of segments.entries()) {
-      path = [...path, name];
-      this.#record(path, { key: span, value: undefined });
-      const id = JSON.stringify(path);
-      const count = this.#counts.get(id);
-      if (index < segments.length - 1) {
-        if (count !== undefined) path = [...path, count - 1];
-      } else if (isArray) {
-        path = [...path, count ?? 0];
-        this.#counts.set(id, (count ?? 0) + 1);
-        this.#record(path, { key: span, value: undefined });
-      }
-    }
-    return path;
-  }
-
-  /** `a.b = value` below `table`. */
-  #assignment(table: Path, depth: number): void {
-    const segments = this.#dottedKey();
-    const last = segments.at(-1);
-    if (last === undefined) return;
-    let path = table;
-    for (const { name, span } of segments.slice(0, -1)) {
-      path = [...path, name];
-      this.#record(path, { key: span, value: undefined });
-    }
-    path = [...path, last.name];
-    this.#skipSpace();
-    if (this.#text[this.#at] !== '=') {
-      this.#record(path, { key: last.span, value: undefined });
-      return;
-    }
-    this.#at++;
-    this.#skipSpace();
-    const start = this.#at;
-    this.#record(path, { key: last.span, value: undefined });
-    this.#value(path, depth);
-    this.#locations.set(JSON.stringify(path), {
-      key: last.span,
-      value: { start, end: Math.max(start, this.#at) },
-    });
-  }
-
-  #value(path: Path, depth: number): void {
-    const first = this.#text[this.#at];
-    if (first === '"' || first === "'") this.#string(first);
-    else if (first === '[' && depth < MAX_DEPTH) this.#array(path, depth + 1);
-    else if (first === '{' && depth < MAX_DEPTH) this.#inlineTable(path, depth + 1);
-    else this.#bare(depth > 0);
-  }
-
-  #array(path: Path, depth: number): void {
-    this.#at++;
-    for (let index = 0; ; index++) {
-      this.#skipBlank();
-      const start = this.#at;
-      if (this.#closes(']')) return;
-      const element = [...path, index];
-      this.#value(element, depth);
-      const span = { start, end: this.#at };
-      this.#locations.set(JSON.stringify(element), { key: span, value: span });
-      this.#skipBlank();
-      if (this.#text[this.#at] === ',') this.#at++;
-      else if (this.#closes(']') || this.#at === start) return;
-    }
-  }
-
-  #inlineTable(path: Path, depth: number): void {
-    this.#at++;
-    for (;;) {
-      this.#skipBlank();
-      const start = this.#at;
-      if (this.#closes('}')) return;
-      this.#assignment(path, depth);
-      this.#skipBlank();
-      if (this.#text[this.#at] === ',') this.#at++;
-      else if (this.#closes('}') || this.#at === start) return;
-    }
-  }
-
-  /** Consumes the closing bracket. The end of the text closes everything. */
-  #closes(bracket: string): boolean {
-    if (this.#at >= this.#text.length) return true;
-    if (this.#text[this.#at] !== bracket) return false;
-    this.#at++;
-    return true;
-  }
-
-  #dottedKey(): readonly Segment[] {
-    const segments: Segment[] = [];
-    for (;;) {
-      this.#skipSpace();
-      const start = this.#at;
-      const quote = this.#text[start];
-      if (quote === '"' || quote === "'") this.#string(quote);
-      else this.#take(/[A-Za-z0-9_-]*/y);
-      if (this.#at === start) return segments;
-      const span = { start, end: this.#at };
-      if (segments.length < MAX_DEPTH) {
-        segments.push({
-          name: unquote(this.#text.slice(start, this.#at)).slice(0, MAX_NAME),
-          span,
-        });
-      }
-      this.#skipSpace();
-      if (this.#text[this.#at] !== '.') return segments;
-      this.#at++;
-    }
-  }
-
-  /** A string of any of the four kinds; an unfinished one ends with its line, or with the text. */
-  #string(quote: '"' | "'"): void {
-    const many = this.#text.startsWith(quote.repeat(3), this.#at);
-    if (!many) this.#take(quote === '"' ? /"(?:[^"\\\r\n]|\\[^\r\n])*"?/y : /'[^'\r\n]*'?/y);
-    else if (quote === '"') this.#take(/"""(?:[^"\\]|\\[\s\S]|"(?!""))*(?:"{3,5})?/y);
-    else this.#take(/'''(?:[^']|'(?!''))*(?:'{3,5})?/y);
-  }
-
-  #bare(nested: boolean): void {
-    const start = this.#at;
-    this.#take(nested ? /[^,\]}#\r\n]*/y : /[^#\r\n]*/y);
-    const length = this.#text.slice(start, this.#at).trimEnd().length;
-    this.#at = start + length;
-  }
-
-  #skipSpace(): void {
-    this.#take(/[ \t]*/y);
-  }
-
-  #skipBlank(): void {
-    this.#take(/(?:[ \t\r\n]+|#[^\n]*)*/y);
-  }
-
-  #skipLine(): void {
-    this.#take(/[^\n]*/y);
-  }
-
-  #take(pattern: RegExp): void {
-    pattern.lastIndex = this.#at;
-    if (pattern.test(this.#text)) this.#at = pattern.lastIndex;
-  }
-
-  /** The first position wins, but a later assignment fills in the value's position. */
-  #record(path: Path, location: SourceLocation): void {
-    const id = JSON.stringify(path);
-    if (!this.#locations.has(id)) this.#locations.set(id, location);
-  }
-}
-
-/** Unquotes a key by the parser's own rules. Returns it unchanged if the parser rejects it. */
-function unquote(raw: string): string {
-  if (!raw.startsWith('"') && !raw.startsWith("'")) return raw;
+/** Undefined for invalid TOML. */
+function statementsOf(text: string): AST.TOMLTopLevelTable['body'] | undefined {
+  // The package is slow to load, and a config file without mistakes does not need it.
+  const { parseTOML }: typeof import('toml-eslint-parser') = requirePackage('toml-eslint-parser');
+  // Unlike smol-toml, it rejects a byte order mark and February 30. No offset may change.
+  const plain = text.replace(/^\uFEFF/, ' ').replace(/(=[ \t]*\d{4})-\d\d-\d\d/g, '$1-01-01');
   try {
-    return String(parse(`key = ${raw}`)['key']);
+    return parseTOML(plain, { tomlVersion: '1.1' }).body[0].body;
   } catch {
-    return raw;
+    return undefined;
   }
+}
+
+function* entriesOf(node: AST.TOMLTable | AST.TOMLKeyValue, table: Path): Generator<Entry> {
+  const { keys } = node.key;
+  const parts = node.type === 'TOMLTable' ? node.resolvedKey : keys.map(nameOf);
+  if (parts.length > MAX_DEPTH) return;
+  let path = table;
+  let names = 0;
+  let key = spanOf(node.key);
+  for (const part of parts) {
+    // An index in an array of tables has the position of the array's name.
+    if (typeof part === 'string') key = spanOf(keys[names++]!);
+    path = [...path, typeof part === 'string' ? part.slice(0, MAX_NAME) : part];
+    if (node.type === 'TOMLTable' || names < keys.length) yield [path, { key, value: undefined }];
+  }
+  if (node.type === 'TOMLKeyValue') yield* valueEntries(node.value, path, key);
+  else for (const each of node.body) yield* entriesOf(each, path);
+}
+
+function* valueEntries(node: AST.TOMLContentNode, path: Path, key: Span): Generator<Entry> {
+  yield [path, { key, value: spanOf(node) }];
+  if (path.length >= MAX_DEPTH) return;
+  if (node.type === 'TOMLInlineTable') for (const each of node.body) yield* entriesOf(each, path);
+  if (node.type !== 'TOMLArray') return;
+  for (const [index, element] of node.elements.entries()) {
+    yield* valueEntries(element, [...path, index], spanOf(element));
+  }
+}
+
+function nameOf(key: AST.TOMLBare | AST.TOMLQuoted): string {
+  return key.type === 'TOMLBare' ? key.name : key.value;
+}
+
+function spanOf({ range: [start, end] }: AST.TOMLNode): Span {
+  return { start, end };
+}
+
+function spanAt(start: number, written: string): Span {
+  return { start, end: start + written.length };
 }

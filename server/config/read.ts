@@ -45,7 +45,7 @@ export function readConfig(
   if (!parsed.ok) {
     const { start, message } = parsed;
     const fix = syntaxFix(message, text.slice(start, start + SHOWN_TO_FIX).split('\n', 1)[0]!);
-    return { ok: false, errors: [locator.errorAt({ start, end: start + 1 }, { message, fix })] };
+    return { ok: false, errors: [locator.syntaxError(start, { message, fix })] };
   }
   const reader = new SectionReader(schema.keys, secrets);
   // The walk yields a value of the right type for every key of the schema, whatever it found.

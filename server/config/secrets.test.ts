@@ -66,6 +66,11 @@ test('an error excerpt shows no secret, whatever is wrong around it', () => {
     '[server.eab_keys]\nkid = "abc"\nhunter2',
     '[server.eab_keys]\nkid = "abc"\nhunter2==',
     '[server.eab_keys]\nkid "hunter2"',
+    '[server.eab_keys]\nlisten_addr = "hunter2',
+    '[server]\neab_keys = {\nlisten_addr = "hunter2',
+    '[notices]\nmail_to = ["a@b.test"]\n"hunter2"',
+    '[notices]\nmail_to = ["a@b.test" # "hunter2"',
+    '[notices]\nmail_from = "a" hunter2',
     '[server.eab_key]\nkid = "hunter2" x',
     '[server]\neab_keys = { "a b" = "hunter2", c = "hunter2" }',
     '[server]\neab_keys = "hunter2"',
@@ -93,6 +98,17 @@ test('an error excerpt shows no secret, whatever is wrong around it', () => {
     assert.not.match(shown(text), 'hunter2', text);
   }
   assert.not.match(shown('[database]\npasword = 123456'), '123456');
+});
+
+test('the excerpt of a syntax error shows a public setting', () => {
+  for (const [above, line] of [
+    ['[log]', 'level = "debug'],
+    ['[log]\nlevel = "info"', 'level = "debug"'],
+    ['[[ca]]', 'common_name = My CA'],
+    ['[gossip]\npeers = [\n  "https://a.test" # The comma is missing.', '  "https://b.test",'],
+  ]) {
+    assert.match(shown(`${above}\n${line}\n`), `| ${line}\n`);
+  }
 });
 
 test('an error excerpt shows a template or a pattern for addresses', () => {

@@ -2,7 +2,7 @@
 // Invariant: fails closed. Text is shown only where it is known to be public, so a secret stays hidden
 // in a URL that does not parse, under a misspelled key, and in a file that is not valid TOML.
 
-import type { Path, Span, TomlIndex } from './locate.ts';
+import type { Locations, Path, Span } from './locate.ts';
 import type { FormatName } from './setting/format.ts';
 import { isSection, type Setting, type SettingTable } from './setting/setting.ts';
 
@@ -61,15 +61,15 @@ function originOnly(text: string): string {
 export function visibleOffsets(
   keys: SettingTable,
   text: string,
-  index: TomlIndex,
+  locations: Locations,
 ): (offset: number) => boolean {
   const shown: Span[] = [];
   const hidden: Span[] = [];
   for (const { 0: header, index: start } of text.matchAll(TABLE_HEADER)) {
     shown.push({ start, end: start + header.length });
   }
-  const tables = closedTables(keys, text, index);
-  for (const [id, { key, value }] of index.locations) {
+  const tables = closedTables(keys, text, locations);
+  for (const [id, { key, value }] of locations) {
     const path = JSON.parse(id) as Path;
     const setting = tables.get(JSON.stringify(path.slice(0, -1))) ?? settingAt(keys, path);
     const isPublic = setting !== undefined && !isSecret(setting);
@@ -91,7 +91,7 @@ export function visibleOffsets(
 }
 
 /** The text maps that are written on one line, by path. No other setting can be among their entries. */
-function closedTables(keys: SettingTable, text: string, { locations }: TomlIndex) {
+function closedTables(keys: SettingTable, text: string, locations: Locations) {
   const tables = new Map<string, Setting>();
   for (const [id, { value }] of locations) {
     const setting = settingAt(keys, JSON.parse(id) as Path);

@@ -1,6 +1,6 @@
 // The @noble packages, loaded on first use: they are slow to load, and most commands need none.
 
-import { createRequire } from 'node:module';
+import { requirePackage } from '../../packages.ts';
 
 interface Modules {
   readonly 'curves/ed25519': typeof import('@noble/curves/ed25519.js');
@@ -8,10 +8,8 @@ interface Modules {
   readonly 'post-quantum/ml-dsa': typeof import('@noble/post-quantum/ml-dsa.js');
 }
 
-const require = createRequire(import.meta.url);
-
 export function noble<Name extends keyof Modules>(name: Name): Modules[Name] {
-  return require(`@noble/${name}.js`);
+  return requirePackage(`@noble/${name}.js`);
 }
 
 /**

@@ -187,6 +187,7 @@ export const TEXT_PARSERS: readonly Parser[] = [
   ...['[', '{a=', '"', "'", '"""', 'a.', 'a=[', '\\', 'a="'].map((unit) => {
     return built(`broken TOML (${unit})`, indexToml, (n) => unit.repeat(n));
   }),
+  text('broken setting', readSettings, '«a§ = 1\n»[«b»]\n« »«c.»d = [«"e", »« »«# f\n»"g" "h"'),
   // Even the small sample's table name must reach the length at which names are cut.
   text('TOML index', indexToml, '[«aaaa»]\n«b§ = 1\n»'),
   text('TOML table', parseTable, '[«a»]\n«b§ = 1\n»'),
