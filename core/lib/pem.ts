@@ -24,8 +24,8 @@ export interface PemScan {
 
 /** Word processors turn two hyphens into one dash. */
 const BOUNDARY = /[-\u2010-\u2015]{2,5}(BEGIN|END) ([A-Z0-9 ]{1,64})[-\u2010-\u2015]{2,5}/g;
-/** RFC 1421 headers and whitespace, including invisible characters. */
-const NOT_BASE64 = /^[A-Za-z-]+:.*$|[\s\u00ad\u200b]/gm;
+/** RFC 1421 headers and whitespace, including invisible characters, even undecoded ones. */
+const NOT_BASE64 = /^[A-Za-z-]+:.*$|[\s\u00ad\u200b\ufffd]/gm;
 
 /** One block, with a newline at the end. */
 export function pemBlock(label: string, base64: string): string {

@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { throwSystemError, withStub } from '../testing/builtin-stub.ts';
 import { tempDir } from '../testing/temp-dir.ts';
 import { MAX_FILE_BYTES, readFileBytes, readTextFile } from './operator-file.ts';
+import { readPassphrase } from './passphrase.ts';
 
 const directory = tempDir();
 const file = join(directory, 'file');
@@ -21,8 +22,9 @@ function outcomeOf(path: string): string {
 
 test('a file is text up to the size limit, or is refused with its first broken line', () => {
   for (const [content, outcome] of [
-    ['a\rb', /^a\nb$/],
     ['a\rb\n', /^a\rb\n$/],
+    ['a\xef\xbf\xbd', /^a\uFFFD$/],
+    ['\xff\xfea\0\n\0\0\xd8', /line 2 is not UTF-8/],
     ['a\xff\n', /line 1 is not UTF-8/],
     ['\n\na\xff\nb\n', /line 3 is not UTF-8/],
     ['a\nb\xff', /line 2 is not UTF-8/],
@@ -32,6 +34,17 @@ test('a file is text up to the size limit, or is refused with its first broken l
     fs.writeFileSync(file, content, 'latin1');
     assert.match(outcomeOf(file), outcome);
   }
+});
+
+test('a passphrase has the same value however its file was saved', () => {
+  for (const text of ['Zoë', 'Zoë\r', 'Zoë\r\n', '\uFEFFZoë\nnote', 'Zoë\rnote\r']) {
+    for (const encoding of ['utf8', 'utf16le'] as const) {
+      fs.writeFileSync(file, text, encoding);
+      assert.is(readPassphrase(file), 'Zoë');
+    }
+  }
+  fs.writeFileSync(file, 'Zoë\n', 'latin1');
+  assert.throws(() => readPassphrase(file), /line 1 is not UTF-8/);
 });
 
 test('an empty pipe is waited for, but another error ends the read and closes the file', async () => {

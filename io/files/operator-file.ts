@@ -37,11 +37,12 @@ export class FileError extends OperatorError {
 /** The text of a file; "-" is standard input. Throws FileError. */
 export function readTextFile(file: string): string {
   const bytes = readFileBytes(file);
-  const text = decodeText(bytes);
-  // Some programs still end lines with a bare CR, as classic Mac OS did.
-  if (text !== undefined) return text.includes('\n') ? text : text.replaceAll('\r', '\n');
-  const line = lineOfBrokenUtf8(bytes);
-  throw new FileError(file, `line ${line} is not UTF-8`, 'save the file as UTF-8');
+  try {
+    return new TextDecoder(detectEncoding(bytes), { fatal: true }).decode(bytes);
+  } catch {
+    const line = decodeText(bytes).split('\uFFFD', 1)[0]!.split('\n').length;
+    throw new FileError(file, `line ${line} is not UTF-8`, 'save the file as UTF-8');
+  }
 }
 
 /** The bytes of a file; "-" is standard input. Throws FileError. */
@@ -83,30 +84,9 @@ export function detectEncoding([first, second]: Uint8Array): string {
   return isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8';
 }
 
-/** Decodes UTF-8 or UTF-16. Returns undefined if it is neither. */
-export function decodeText(bytes: Uint8Array): string | undefined {
-  try {
-    return new TextDecoder(detectEncoding(bytes), { fatal: true }).decode(bytes);
-  } catch {
-    return undefined;
-  }
-}
-
-/** Falls back to Latin-1, because the notes between PEM blocks may be in any encoding. */
-export function decodeLeniently(bytes: Uint8Array): string {
-  return decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
-}
-
-/** Gives a text the encoding, byte order mark and line endings of another file, if that is text. */
-export function encodeLike(original: Uint8Array, text: string): Buffer {
-  if (decodeText(original) === undefined) return Buffer.from(text);
-  const encoding = detectEncoding(original);
-  const before = new TextDecoder(encoding, { ignoreBOM: true }).decode(original);
-  const [ending, ...others] = new Set(before.match(/\r\n?|\n/g));
-  const mark = before.startsWith('\uFEFF') ? '\uFEFF' : '';
-  const after = mark + (ending && others.length === 0 ? text.replace(/\r?\n/g, ending) : text);
-  const bytes = Buffer.from(after, encoding === 'utf-8' ? 'utf8' : 'utf16le');
-  return encoding === 'utf-16be' ? bytes.swap16() : bytes;
+/** Bytes that are not UTF-8 or UTF-16, as the notes between PEM blocks may be, become U+FFFD. */
+export function decodeText(bytes: Uint8Array): string {
+  return new TextDecoder(detectEncoding(bytes)).decode(bytes);
 }
 
 /** Throws FileError if it is too large, or a system error. */
@@ -135,17 +115,6 @@ function readMore(descriptor: number, buffer: Buffer): number {
       block(PAUSE_MS);
     }
   }
-}
-
-function lineOfBrokenUtf8(bytes: Uint8Array): number {
-  let line = 1;
-  let start = 0;
-  for (let end = bytes.indexOf(10); end >= 0; end = bytes.indexOf(10, start)) {
-    if (decodeText(bytes.subarray(start, end)) === undefined) return line;
-    start = end + 1;
-    line++;
-  }
-  return line;
 }
 
 /** Names the file in an error from reading or parsing it, with advice if permission was denied. */

@@ -13,7 +13,9 @@ export const PADDED_FIX = 'remove the white space, unless the secret is already 
 
 /** The first line of the file, without the newline that editors and `echo` add. */
 export function readPassphrase(file: string): string {
-  const passphrase = readTextFile(file).split(/\r?\n/, 1)[0]!;
+  const text = readTextFile(file);
+  // A shell's $(…) takes only the LF off a line from Windows.
+  const passphrase = text.split(text.includes('\n') ? /\r?\n/ : '\r', 1)[0]!;
   syncSecret(file, passphrase);
   if (passphrase !== '') return passphrase;
   throw new OperatorError({

@@ -1,6 +1,6 @@
 // Replaces an operator's files, or creates them. Every command that overwrites one does so here.
 // Invariant: a file is never seen half written, and keeps its owner, group, mode, ACL, symbolic links
-// and encoding, except as `Replacement` says. If that is impossible for one file, none changes.
+// and line endings, except as `Replacement` says. If that is impossible for one file, none changes.
 
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -23,13 +23,13 @@ import { equalBytes } from '../../core/lib/bytes.ts';
 import { errorCode } from '../../core/lib/errors.ts';
 import { readIfPresent } from './durable-files.ts';
 import { followLinks, requireNotPlanted } from './links.ts';
-import { encodeLike, FileError, readFileBytes, readOpenFile } from './operator-file.ts';
+import { decodeText, FileError, readFileBytes, readOpenFile } from './operator-file.ts';
 import { isPublic } from './ownership.ts';
 import { syncDirectory } from './sync.ts';
 
 export interface Replacement {
   readonly path: string;
-  /** Text gets the old file's encoding and line endings. */
+  /** Text is written as UTF-8, with the old file's line endings. */
   readonly content: string | Uint8Array;
   /** The file gains a secret, so its mode becomes 0600. Other new files get 0644. */
   readonly becomesPrivate?: boolean;
@@ -126,8 +126,8 @@ function stage(file: Replacement): Staged {
     handle = openSync(temporary, 'wx', old === undefined && !becomesPrivate ? 0o644 : 0o600);
     if (old !== undefined) setMode(handle, copyAttributes(old, handle, copyOf ?? target, file));
     const before = old === undefined || copyOf !== undefined ? undefined : readOpenFile(path, old);
-    const isEncoded = typeof content === 'string' && before !== undefined;
-    writeFileSync(handle, isEncoded ? encodeLike(before, content) : content);
+    const isCrlf = typeof content === 'string' && before !== undefined && isCrlfText(before);
+    writeFileSync(handle, isCrlf ? content.replace(/\r?\n/g, '\r\n') : content);
     fsyncSync(handle);
     return { ...file, target, temporary, before };
   } catch (error) {
@@ -136,6 +136,11 @@ function stage(file: Replacement): Staged {
   } finally {
     for (const each of [old, handle]) if (each !== undefined) closeSync(each);
   }
+}
+
+function isCrlfText(bytes: Uint8Array): boolean {
+  const text = decodeText(bytes);
+  return text.includes('\r\n') && !/(?<!\r)\n|\uFFFD/.test(text);
 }
 
 function openExisting(path: string, target: string): number | undefined {

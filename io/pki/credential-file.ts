@@ -1,8 +1,9 @@
 // Edits the certificates and keys in an operator's file, whether it is PEM or DER.
-// Invariant: everything else in the file keeps its bytes.
+// Invariant: everything else in the file stays, although UTF-16 becomes UTF-8.
 
+import { isUtf8 } from 'node:buffer';
 import { scanPem } from '../../core/lib/pem.ts';
-import { decodeLeniently, decodeText, encodeLike, readFileBytes } from '../files/operator-file.ts';
+import { decodeText, detectEncoding, readFileBytes } from '../files/operator-file.ts';
 import { type DerKind, knownDer, splitDerValues } from './der-kind.ts';
 import { fromPem, toPem } from './pem.ts';
 
@@ -37,7 +38,7 @@ const LAST_BREAK = /(?:\r\n?|\n|(?:\\r)?\\n)[ \t]*$/;
 /** Throws FileError. */
 export function readCredentialFile(path: string): CredentialFile {
   const bytes = readFileBytes(path);
-  const text = decodeLeniently(bytes);
+  const text = isEightBit(bytes) ? Buffer.from(bytes).toString('latin1') : decodeText(bytes);
   const { sections } = scanPem(text);
   if (sections.length === 0)
     return { path, bytes, isPem: false, parts: splitDerValues(bytes).map(derPart), trailer: '' };
@@ -62,7 +63,12 @@ export function withParts(
   if (!isPem)
     return Buffer.concat(parts.flatMap((part) => changes.get(part) ?? part).map(({ der }) => der));
   const text = parts.map((part) => textOf(part, changes.get(part))).join('') + trailer;
-  return decodeText(bytes) === undefined ? Buffer.from(text, 'latin1') : encodeLike(bytes, text);
+  return Buffer.from(text, isEightBit(bytes) ? 'latin1' : 'utf8');
+}
+
+/** The text around the blocks may be in any code page. Latin-1 keeps its bytes. */
+function isEightBit(bytes: Uint8Array): boolean {
+  return detectEncoding(bytes) === 'utf-8' && !isUtf8(bytes);
 }
 
 function derPart(der: Uint8Array): Part {

@@ -52,6 +52,7 @@ const ENCODINGS: readonly (readonly [what: string, of: (pem: string) => string |
   ['in UTF-16 without a mark', (pem) => Buffer.from(pem, 'utf16le')],
   ['in UTF-16, big end first', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le').swap16()],
   ['with notes in Latin-1', (pem) => Buffer.from(`von Jürgen:\n${pem}Grüße\n`, 'latin1')],
+  ['indented in Latin-1', (pem) => Buffer.from(pem.replace(/^/gm, '\u00a0'), 'latin1')],
   ['in DER', (pem) => Buffer.from(pem.split('\n').slice(1, -2).join(''), 'base64')],
 ];
 

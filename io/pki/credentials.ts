@@ -5,7 +5,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { CRL_LABEL, scanPem } from '../../core/lib/pem.ts';
-import { decodeLeniently, FileError, readFileBytes } from '../files/operator-file.ts';
+import { decodeText, FileError, readFileBytes } from '../files/operator-file.ts';
 import { shellWord } from '../printable.ts';
 import { type DerKind, type Known, knownDer, splitDerValues } from './der-kind.ts';
 import { fromPem, type PemBlock, toPem } from './pem.ts';
@@ -132,7 +132,7 @@ export function readAnyPrivateKey(
   const item = items.find(({ kind }) => kind === 'encrypted key');
   if (item === undefined) throw withoutWanted(file, 'private key', text, items, isPem);
   // The legacy format names its cipher in a header (RFC 1421).
-  const cipher = /^[ \t\u00a0]*(DEK-Info:.*\S)/m.exec(text)?.[1];
+  const cipher = /^[ \t\u00a0\ufffd]*(DEK-Info:.*\S)/m.exec(text)?.[1];
   const headers = cipher === undefined ? '\n' : `\nProc-Type: 4,ENCRYPTED\n${cipher}\n\n`;
   return { pem: toPem(item.label, item.der).replace('\n', () => headers), isEncrypted: true };
 }
@@ -148,7 +148,7 @@ function contentsOf(
   file: string,
   bytes: Uint8Array = readFileBytes(file),
 ): { text: string; items: readonly Item[]; isPem: boolean } {
-  const text = decodeLeniently(bytes);
+  const text = decodeText(bytes);
   const blocks = fromPem(text);
   const broken = blocks.find(({ der, encrypted }) => der.length === 0 && !encrypted);
   if (broken !== undefined) {

@@ -40,15 +40,17 @@ test('anything but a small UTF-8 file is rejected', () => {
   assert.match(rendered(loadConfig('large.toml')), /is larger than 1048576 bytes/);
 });
 
+test('lines that end in a bare CR are named as the cause', () => {
+  for (const text of ['# a\r[log]\r', '[log]\rlevel = "debug"\r']) {
+    writeFileSync('mac.toml', text);
+    assert.match(rendered(loadConfig('mac.toml')), /LF or CRLF line endings, not a bare CR/);
+  }
+});
+
 test('a file is read however it was saved', () => {
   const text = '# é\n[log]\nlevel = "debug"\n';
   const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
-  const encodings = [
-    text,
-    `\ufeff${text}`,
-    text.replaceAll('\n', '\r\n'),
-    text.replaceAll('\n', '\r'),
-  ];
+  const encodings = [text, `\ufeff${text}`, text.replaceAll('\n', '\r\n')];
   for (const encoding of [...encodings, utf16, Buffer.from(utf16).swap16(), utf16.subarray(2)]) {
     writeFileSync('saved.toml', encoding);
     const result = loadConfig('saved.toml');

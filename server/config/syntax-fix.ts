@@ -31,6 +31,7 @@ const LOOKALIKES: readonly (readonly [RegExp, what: string, instead: string])[] 
 /** `rest` is the remainder of the line, starting at the error. */
 export function syntaxFix(message: string, rest: string): string {
   if (rest.startsWith('```')) return 'remove the ``` lines (Markdown code fences)';
+  if (/^\r./s.test(rest)) return 'save the file with LF or CRLF line endings, not a bare CR';
   const isText = /unfinished string/.test(message);
   // Inside a string these characters are legal, so only a curly closing quote is suspect.
   const suspect = isText ? rest.replace(/[^\u2018-\u201f]/g, '') : /^[^"'#]*/.exec(rest)![0];

@@ -22,7 +22,7 @@ import {
   splitPrefix,
 } from '../../../core/lib/names/name-types.ts';
 import { scanPem } from '../../../core/lib/pem.ts';
-import { decodeLeniently } from '../../files/operator-file.ts';
+import { decodeText } from '../../files/operator-file.ts';
 import { octetString, TAG } from '../der.ts';
 import { knownDer } from '../der-kind.ts';
 import {
@@ -150,7 +150,7 @@ function csrIn(bytes: Uint8Array, depth: number): Uint8Array {
   const binary = knownDer(bytes)?.kind;
   // Some devices pad the file.
   if (binary === 'request') return new DerReader(bytes, WHAT).any(WHAT).bytes;
-  const text = decodeLeniently(bytes);
+  const text = decodeText(bytes);
   const pem = fromPem(text).map(({ der }) => der);
   const isPem = pem.length > 0 || scanPem(text).truncated !== undefined;
   const blocks = isPem ? pem : bareBlocks(text);

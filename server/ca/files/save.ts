@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { errorCode } from '../../../core/lib/errors.ts';
 import { scanPem } from '../../../core/lib/pem.ts';
 import { dropPending, settle, writePending } from '../../../io/files/durable-files.ts';
-import { decodeLeniently, MAX_FILE_BYTES, readFileBytes } from '../../../io/files/operator-file.ts';
+import { decodeText, MAX_FILE_BYTES, readFileBytes } from '../../../io/files/operator-file.ts';
 import { createNodeFile } from '../../../io/files/ownership.ts';
 import { replaceFiles } from '../../../io/files/replace.ts';
 import { knownDer, splitDerValues } from '../../../io/pki/der-kind.ts';
@@ -19,7 +19,7 @@ export function saveCertificates(path: string, pem: string, remedy: string): voi
       throw new Error(`it would be larger than ${MAX_FILE_BYTES >> 20} MiB`);
     if (!existsSync(path)) return createNodeFile({ path, content: pem, mode: 0o644 });
     const bytes = readFileBytes(path);
-    const text = decodeLeniently(bytes);
+    const text = decodeText(bytes);
     const keys = scanPem(text)
       .sections.filter(({ label }) => label.endsWith('PRIVATE KEY'))
       .map(({ start, end }) => text.slice(start, end));

@@ -180,7 +180,7 @@ export class Cosigners {
 
 /** Loads a cosigner's key. Throws an OperatorError if the file cannot verify its signatures. */
 export function loadCosigner(file: string, trustAnchorId: string | undefined): Cosigner {
-  const text = decodeText(readFileBytes(file)) ?? '';
+  const text = decodeText(readFileBytes(file));
   const reading = readCosigner(text, trustAnchorId && parseTrustAnchorId(trustAnchorId));
   if (reading.ok) return reading.value;
   throw new OperatorError(withContext(`cosigner_id_cert_pem ${file}`, explainReading(reading)));

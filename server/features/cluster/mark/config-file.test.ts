@@ -31,18 +31,13 @@ function planMark(path: string, url = PEER): () => void {
   return () => markFile(file, missingSettings(file.gossip, [url]), '# Note');
 }
 
-test('the file keeps its comments, line endings and encoding', () => {
-  const encodings: readonly ((text: string) => Buffer)[] = [
-    (text) => Buffer.from(text),
-    (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`),
-    (text) => Buffer.from(text.replaceAll('\n', '\r')),
-    (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
-    (text) => Buffer.from(text, 'utf16le').swap16(),
-  ];
-  for (const encode of encodings) {
-    const path = fileWith(encode(BEFORE));
-    planMark(path)();
-    assert.is(readFileSync(path, 'hex'), encode(AFTER).toString('hex'));
+test('the file keeps its comments and line endings, and becomes UTF-8', () => {
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    for (const ending of ['\n', '\r\n']) {
+      const path = fileWith(Buffer.from(`\uFEFF${BEFORE.replaceAll('\n', ending)}`, encoding));
+      planMark(path)();
+      assert.is(readFileSync(path, 'utf8'), AFTER.replaceAll('\n', ending));
+    }
   }
 });
 

@@ -4,7 +4,7 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { CRL_LABEL } from '../../../../core/lib/pem.ts';
-import { decodeLeniently, FileError, systemError } from '../../../../io/files/operator-file.ts';
+import { decodeText, FileError, systemError } from '../../../../io/files/operator-file.ts';
 import { readCertificates, recognizedItems } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import {
@@ -72,7 +72,7 @@ export function readFolder(path: string, report: (files: number) => void): Folde
       addFile(folder, file, bytes);
     } catch (error) {
       if (!(error instanceof FileError) || error.file === path) throw error;
-      skip(folder, error, bytes !== undefined && decodeLeniently(bytes).includes(CRL_LABEL));
+      skip(folder, error, bytes !== undefined && decodeText(bytes).includes(CRL_LABEL));
     }
   }
   return folder;

@@ -29,7 +29,7 @@ export interface AuditState {
 export function readAuditState(file: string): AuditState | undefined {
   const text = readIfPresent(file);
   if (text === undefined) return undefined;
-  const seen = parse(decodeText(Buffer.from(text, 'latin1')) ?? '');
+  const seen = parse(decodeText(Buffer.from(text, 'latin1')));
   if (seen !== undefined) return seen;
   const fix = 'move it away to verify the log from the beginning';
   throw new OperatorError({

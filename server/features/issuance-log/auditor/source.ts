@@ -75,11 +75,9 @@ function folder(location: string): LogSource {
 /** Undoes the changes that editors and mail programs make to a checkpoint. */
 function asServed(bytes: Uint8Array): Uint8Array {
   const lines = decodeText(bytes)
-    ?.trim()
+    .trim()
     .split(/\r\n?|\n/);
-  return lines === undefined
-    ? bytes
-    : Buffer.from(`${lines.map((line) => line.trimEnd()).join('\n')}\n`);
+  return Buffer.from(`${lines.map((line) => line.trimEnd()).join('\n')}\n`);
 }
 
 function server(location: string): LogSource {

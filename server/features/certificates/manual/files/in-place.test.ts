@@ -112,10 +112,9 @@ test('a file may have the signature of another node, which can be longer or shor
   }
 });
 
-test('DER, UTF-16 and Latin-1 files stay so', () => {
+test('DER and Latin-1 files stay so', () => {
   for (const encode of [
     (pem: string) => Buffer.from(fromPem(pem)[0]!.der),
-    (pem: string) => Buffer.from(`\uFEFF${pem}`, 'utf16le'),
     (pem: string) => Buffer.from(`# Müller\n${pem}`, 'latin1'),
   ]) {
     enterWith({});
@@ -127,6 +126,14 @@ test('DER, UTF-16 and Latin-1 files stay so', () => {
       [chain(NEW), NEW.key].map(encode),
     );
   }
+});
+
+test('a file from PowerShell becomes UTF-8, and keeps its notes and line endings', () => {
+  const saved = (pem: string) => `# Müller\n${pem}`.replaceAll('\n', '\r\n');
+  enterWith({ 'db.key': OLD.key });
+  writeFileSync('db.crt', `\uFEFF${saved(chain(OLD))}`, 'utf16le');
+  renew('db.crt');
+  assert.is(readFileSync('db.crt', 'utf8'), saved(chain(NEW)));
 });
 
 test("the key is found next to a link's target, and the old text dump is dropped", () => {
