@@ -2,8 +2,10 @@
 // Invariant: one read of a bounded file, in any supported encoding. An unusable file is rejected
 // immediately, with its name and the fix.
 
+import { isUtf8 } from 'node:buffer';
 import { closeSync, constants, existsSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { getBOMEncoding, legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { errorCode, errorMessage } from '../../core/lib/errors.ts';
 import type { Advice } from '../../core/lib/explanation.ts';
 import { block } from '../block.ts';
@@ -37,12 +39,12 @@ export class FileError extends OperatorError {
 /** The text of a file; "-" is standard input. Throws FileError. */
 export function readTextFile(file: string): string {
   const bytes = readFileBytes(file);
-  try {
-    return new TextDecoder(detectEncoding(bytes), { fatal: true }).decode(bytes);
-  } catch {
-    const line = decodeText(bytes).split('\uFFFD', 1)[0]!.split('\n').length;
-    throw new FileError(file, `line ${line} is not UTF-8`, 'save the file as UTF-8');
-  }
+  const text = decodeText(bytes);
+  // UTF-16 without a byte order mark yields NUL characters.
+  const at = text.search(isUtf8(bytes) ? /\0/ : /[\0\uFFFD]/);
+  if (at === -1) return text;
+  const line = text.slice(0, at).split('\n').length;
+  throw new FileError(file, `line ${line} is not UTF-8`, 'save the file as UTF-8');
 }
 
 /** The bytes of a file; "-" is standard input. Throws FileError. */
@@ -77,16 +79,14 @@ function openedAt(path: string, flags: number): number {
   }
 }
 
-/** UTF-8 or UTF-16, by the byte order mark or else by the zero bytes of ASCII characters. */
-export function detectEncoding([first, second]: Uint8Array): string {
-  const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
-  const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0);
-  return isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8';
+/** UTF-8, or UTF-16 with a byte order mark. Other bytes, as between PEM blocks, become U+FFFD. */
+export function decodeText(bytes: Uint8Array): string {
+  return legacyHookDecode(bytes, 'utf-8');
 }
 
-/** Bytes that are not UTF-8 or UTF-16, as the notes between PEM blocks may be, become U+FFFD. */
-export function decodeText(bytes: Uint8Array): string {
-  return new TextDecoder(detectEncoding(bytes)).decode(bytes);
+/** As `decodeText`, for a file that is read in chunks. `head` is its first chunk. */
+export function decoderFor(head: Uint8Array): TextDecoder {
+  return new TextDecoder(getBOMEncoding(head) ?? 'utf-8');
 }
 
 /** Throws FileError if it is too large, or a system error. */

@@ -49,7 +49,6 @@ const ENCODINGS: readonly (readonly [what: string, of: (pem: string) => string |
   ['without a newline at its end', (pem) => pem.trimEnd()],
   ['with a byte order mark', (pem) => `\ufeff${pem}`],
   ['in UTF-16, as PowerShell writes it', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le')],
-  ['in UTF-16 without a mark', (pem) => Buffer.from(pem, 'utf16le')],
   ['in UTF-16, big end first', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le').swap16()],
   ['with notes in Latin-1', (pem) => Buffer.from(`von Jürgen:\n${pem}Grüße\n`, 'latin1')],
   ['indented in Latin-1', (pem) => Buffer.from(pem.replace(/^/gm, '\u00a0'), 'latin1')],

@@ -1,10 +1,11 @@
 // Bundles what ships. Node.js strips no types below node_modules, and takes longer to find and link
 // hundreds of small modules than to start the server.
-// Every command loads the packages that are imported statically, so import a large one where it is
-// first needed.
+// Packages stay outside, except the few that every command needs. A static import of another one
+// would load it for every command, so import it where it is first needed.
 
 import { readFileSync } from 'node:fs';
 import { basename, relative, resolve, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { BuildOptions, OutputFile, Plugin } from 'esbuild';
 import { BROWSER, bundleOf, SERVER, SIMULATOR } from './entry-points.ts';
 
@@ -12,7 +13,9 @@ const FOR_NODE = [...SERVER, ...SIMULATOR];
 /** The package's root, as seen from any bundle. */
 const TO_ROOT = '../../';
 const RELATIVE_URL = /new URL\(\s*'(\.[^']*)',\s*import\.meta\.url,?\s*\)/g;
-const BUILTIN_IMPORT = /^import (?:\* as (\w+)|(\{[^}]*\})) from ('node:[\w/]+');/gm;
+const BUILTIN_IMPORT = /^import (?:(?:\* as )?(\w+)|(\{[^}]*\})) from ('node:[\w/]+');?/gm;
+/** The package also has them in node_modules, with their licenses. */
+const INLINED = /^(?:@exodus\/bytes|commander|leven|smol-toml)(?:\/|$)/;
 
 const forNode: Plugin = {
   name: 'for-node',
@@ -23,7 +26,10 @@ const forNode: Plugin = {
       if (!FOR_NODE.includes(target) || importer === '') return undefined;
       return { path: TO_ROOT + bundleOf(target), external: true };
     });
-    onLoad({ filter: /\.ts$/ }, ({ path }) => {
+    onResolve({ filter: INLINED }, ({ path }) => ({
+      path: fileURLToPath(import.meta.resolve(path)),
+    }));
+    onLoad({ filter: /\.[jt]s$/ }, ({ path }) => {
       return { contents: deferBuiltins(relocate(readFileSync(path, 'utf8'), path)), loader: 'ts' };
     });
   },
@@ -86,6 +92,6 @@ function locate(reference: string, module: string): string {
 function deferBuiltins(code: string): string {
   return code.replace(BUILTIN_IMPORT, (_, namespace, names, id) => {
     const binding = namespace ?? names.replace(/\btype \w[\w ]*,?/g, '').replaceAll(' as ', ': ');
-    return `const ${binding} = process.getBuiltinModule(${id});`;
+    return `const ${binding} = globalThis.process.getBuiltinModule(${id});`;
   });
 }

@@ -8,7 +8,12 @@ import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { scanPem } from '../../../../core/lib/pem.ts';
-import { detectEncoding, FileError, systemError } from '../../../../io/files/operator-file.ts';
+import {
+  decoderFor,
+  decodeText,
+  FileError,
+  systemError,
+} from '../../../../io/files/operator-file.ts';
 import { certificatesAndCrls, readCertificates } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { MAX_CRL_BYTES, MAX_ITEM_LENGTH, MAX_LINE_LENGTH, MAX_TEXT_LENGTH } from './contract.ts';
@@ -95,7 +100,7 @@ function isTar(head: Buffer): boolean {
 }
 
 function readerFor(head: Buffer): typeof readPem {
-  const text = new TextDecoder(detectEncoding(head)).decode(head);
+  const text = decodeText(head);
   const [firstLine = ''] = text.trimStart().split('\n', 1);
   if (firstLine.startsWith('{') && firstLine.includes('"pem":')) return readArchive;
   if (isIndexLine(text.replace(/^\s*(?:#.*\s*)*/, ''))) return readIndex;
@@ -175,7 +180,7 @@ function* entriesIn(file: string, bytes: Uint8Array): Generator<Entry> {
 async function* decode(chunks: Chunks): AsyncGenerator<string> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(detectEncoding(chunk));
+    decoder ??= decoderFor(chunk);
     yield decoder.decode(chunk, { stream: true });
   }
   yield '\n';
