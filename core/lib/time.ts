@@ -57,9 +57,12 @@ export function pluralize(count: number, unit: string): string {
 
 /** RFC 3339 in UTC with whole seconds, as in the examples of RFC 8555. */
 export function formatTime(unixMs: number): string {
-  // A client or a peer can send a time beyond the range of Date, for which toISOString would throw.
-  const text: string | null = new Date(unixMs).toJSON();
-  return text === null ? 'an invalid time' : `${text.slice(0, -5)}Z`;
+  const at = new Date(unixMs);
+  // A client or a peer can send a time beyond the range of Date.
+  if (Number.isNaN(at.getTime())) return 'an invalid time';
+  // toISOString takes three times as long, and each certificate needs dozens of calls.
+  const date = `${pad(at.getUTCFullYear(), 4)}-${pad(at.getUTCMonth() + 1)}-${pad(at.getUTCDate())}`;
+  return `${date}T${pad(at.getUTCHours())}:${pad(at.getUTCMinutes())}:${pad(at.getUTCSeconds())}Z`;
 }
 
 /** Parses RFC 3339 to Unix ms, dropping fractions of a second; undefined if it is malformed. */
@@ -74,4 +77,8 @@ export function parseTime(text: string): number | undefined {
 export function parseDays(text: string, { min, max }: DayRange): number | undefined {
   const days = Number(/^(\d+)d?$/.exec(text)?.[1]);
   return min <= days && days <= max ? days : undefined;
+}
+
+function pad(value: number, width = 2): string {
+  return String(value).padStart(width, '0');
 }

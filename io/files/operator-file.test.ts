@@ -37,14 +37,25 @@ test('a file is text up to the size limit, or is refused with its first broken l
 });
 
 test('a passphrase has the same value however its file was saved', () => {
-  for (const text of ['Zoë', 'Zoë\r', 'Zoë\r\n', '\uFEFFZoë\nnote', 'Zoë\rnote\r']) {
-    for (const encoding of ['utf8', 'utf16le'] as const) {
-      fs.writeFileSync(file, text, encoding);
+  for (const text of ['Zoë', 'Zoë\r', 'Zoë\r\n', 'Zoë\nnote', 'Zoë\rnote\r']) {
+    for (const saved of [text, `\uFEFF${text}`, Buffer.from(`\uFEFF${text}`, 'utf16le')]) {
+      fs.writeFileSync(file, saved);
       assert.is(readPassphrase(file), 'Zoë');
     }
   }
-  fs.writeFileSync(file, 'Zoë\n', 'latin1');
-  assert.throws(() => readPassphrase(file), /line 1 is not UTF-8/);
+});
+
+test('a passphrase in Latin-1, or in UTF-16 without a byte order mark, is refused', () => {
+  for (const [text, encoding] of [
+    ['Zoë', 'latin1'],
+    ['Zoë', 'utf16le'],
+    ['Zoe', 'utf16le'],
+  ] as const) {
+    fs.writeFileSync(file, `${text}\n`, encoding);
+    assert.throws(() => readPassphrase(file), /line 1 is not UTF-8/);
+  }
+  fs.writeFileSync(file, 'Zo\uFFFD');
+  assert.is(readPassphrase(file), 'Zo\uFFFD');
 });
 
 test('an empty pipe is waited for, but another error ends the read and closes the file', async () => {

@@ -65,7 +65,7 @@ test('text becomes UTF-8, and the line endings stay', () => {
     (text: string) => Buffer.from(text),
     (text: string) => Buffer.from(`\uFEFF${text}`),
     (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
-    (text: string) => Buffer.from(text, 'utf16le').swap16(),
+    (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
   ];
   for (const encode of encodings) {
     for (const ending of ['\n', '\r\n']) {

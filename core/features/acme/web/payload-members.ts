@@ -47,7 +47,7 @@ export function optionalTime(payload: JsonObject, name: string): number | undefi
 /** Decodes a member that holds DER in unpadded base64url. The error points out PEM. */
 export function derMember(text: string, name: 'csr' | 'certificate'): Uint8Array {
   const der = fromBase64Url(text);
-  const start = der === undefined ? text : (fromUtf8(der.subarray(0, PEM.length)) ?? '');
+  const start = der === undefined ? text : String.fromCharCode(...der.subarray(0, PEM.length));
   if (start.startsWith(PEM)) {
     const type = name === 'csr' ? 'badCSR' : 'malformed';
     throw problem(type, `"${name}" is PEM; send the DER inside it, in unpadded base64url`);
