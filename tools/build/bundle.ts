@@ -43,15 +43,15 @@ const NODE_OPTIONS: BuildOptions = {
   plugins: [forNode],
 };
 
-/** Writes nothing, and throws if any module does not compile. */
-export async function bundleAll(): Promise<readonly OutputFile[]> {
+/** The text of each output, by its absolute path. Throws if any module does not compile. */
+export async function bundleAll(): Promise<ReadonlyMap<string, string>> {
   const results = await Promise.all([
     bundle(BROWSER, { platform: 'browser' }),
     bundle(SERVER, NODE_OPTIONS),
     // Its threads share nearly all their code. The server would split into hundreds of files.
     bundle(SIMULATOR, { ...NODE_OPTIONS, splitting: true, chunkNames: 'dist/sim/shared-[hash]' }),
   ]);
-  return results.flat();
+  return new Map(results.flat().map(({ path, text }) => [path, toAscii(text)]));
 }
 
 async function bundle(sources: readonly string[], options: BuildOptions): Promise<OutputFile[]> {
@@ -93,5 +93,15 @@ function deferBuiltins(code: string): string {
   return code.replace(BUILTIN_IMPORT, (_, namespace, names, id) => {
     const binding = namespace ?? names.replace(/\btype \w[\w ]*,?/g, '').replaceAll(' as ', ': ');
     return `const ${binding} = globalThis.process.getBuiltinModule(${id});`;
+  });
+}
+
+/**
+ * esbuild leaves other characters in comments, tagged templates and regular expressions. With even
+ * one, Node.js decodes the file more slowly, and keeps it in two bytes a character.
+ */
+function toAscii(code: string): string {
+  return code.replace(/[\u0080-\uffff]/g, (character) => {
+    return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   });
 }

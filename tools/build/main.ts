@@ -17,7 +17,7 @@ const COMMAND = 'dist/server/main.js';
 const inputs = digestOf(INPUTS);
 // The digest covers the outputs too, since the build of another commit may overwrite them.
 if (!holds(DIGEST, inputs + digestOf(OUTPUTS))) {
-  const files = new Map((await bundleAll()).map(({ path, text }) => [path, text]));
+  const files = await bundleAll();
   for (const path of fs.globSync(OUTPUTS)) if (!files.has(resolve(path))) fs.rmSync(path);
   for (const [path, text] of files) write(path, text);
   // npm does this only when it installs a package, and a tarball may be unpacked without npm.

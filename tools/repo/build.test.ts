@@ -1,5 +1,6 @@
 // Runs the build scripts on a tiny checkout, as on Windows: no Unix tools, no executable scripts.
 
+import { isAscii } from 'node:buffer';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -130,6 +131,13 @@ test('a bundle finds files and other bundles where its sources do, and stack tra
   checkout.build();
   for (const folder of ['io', 'server']) fs.rmSync(checkout.path(folder), { recursive: true });
   assert.match(checkout.output('node --enable-source-maps dist/server/main.js'), expected);
+});
+
+test('a bundle is ASCII, and its texts keep their other characters', () => {
+  const program = "const tag = ([text]) => text; console.log(tag`é…😀`, /^—😀$/u.test('—😀'));";
+  const checkout = new Checkout({ 'server/program.ts': program }).build();
+  assert.ok(isAscii(fs.readFileSync(checkout.path('dist/server/program.js'))));
+  assert.is(checkout.output('node dist/server/program.js'), 'é…😀 true');
 });
 
 test("a thread's module that is not an entry point fails the build", () => {

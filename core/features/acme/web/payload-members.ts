@@ -2,7 +2,7 @@
 // zero value for an unset field, such as Go's zero time, so that counts as absent.
 // Invariant: an empty list is never treated as absent, because it has a meaning.
 
-import { fromBase64Url, fromUtf8 } from '../../../lib/bytes.ts';
+import { fromBase64Url } from '../../../lib/bytes.ts';
 import type { Json, JsonObject } from '../../../lib/json.ts';
 import { parseTime } from '../../../lib/time.ts';
 import { problem } from './problem.ts';
