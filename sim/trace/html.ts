@@ -61,8 +61,8 @@ const BODY = `<header>
 </main>`;
 
 /** Escapes JSON for a script element, where `<` could start a closing tag. */
-export function embedJson(diagram: Diagram): string {
-  return JSON.stringify(diagram)
+export function embedJson(value: unknown): string {
+  return JSON.stringify(value)
     .replaceAll('<', '\\u003c')
     .replaceAll('\u2028', '\\u2028')
     .replaceAll('\u2029', '\\u2029');
