@@ -8,7 +8,11 @@ import { bundleAll } from './bundle.ts';
 import { isTestCode } from './test-code.ts';
 import { currentVersion } from './version.ts';
 
-const INPUTS = ['{core,io,server,sim,tools/build}/**/*.ts', '{package-lock,tsconfig.base}.json'];
+const INPUTS = [
+  '{core,io,server,sim,tools/build}/**/*.ts',
+  'node_modules/{*,@*/*}/package.json',
+  'tsconfig.base.json',
+];
 /** Other files in dist/ are not the build's to delete. */
 const OUTPUTS = 'dist/**/*.{js,js.map}';
 const DIGEST = 'dist/digest.txt';
