@@ -137,4 +137,24 @@ for (const loser of ['a', 'b']) {
   });
 }
 
+test('once its wrong expiry watermark is gone, a node compares and recovers expiring records again', () => {
+  const cluster = new Cluster(['a', 'b']);
+  Client.registered(cluster.rig('a')).certificate(['one.example.com']);
+  cluster.run(3);
+  const restart = () => {
+    const { database, metadata } = cluster.rig('b');
+    cluster.restart('b', { database, metadata });
+  };
+  const today = Math.floor(cluster.rig('b').now.wallMs / DAY_MS);
+  cluster.rig('b').metadata.set('replica/horizon', String(today + 4000));
+  restart();
+  cluster.run(10);
+  cluster.rig('b').metadata.delete('replica/horizon');
+  const lost = loseOne(cluster.rig('b').database, 'order');
+  cluster.rig('b').metadata.set('replica/uncounted', '1');
+  restart();
+  cluster.run(20);
+  assert.ok(cluster.rig('b').database.has(lost));
+});
+
 test.run();
