@@ -4,10 +4,10 @@
 
 import { setMaxListeners } from 'node:events';
 import type { IncomingHttpHeaders } from 'node:http';
-import { createRequire } from 'node:module';
 import type { Socket } from 'node:net';
 import type { Agent, Dispatcher } from 'undici';
 import { connectionError } from '../connection-error.ts';
+import { requirePackage } from '../packages.ts';
 import { type ClientTls, hostTls } from '../pki/client-tls.ts';
 
 export interface PeerRequest {
@@ -129,7 +129,7 @@ export function timedOut(timeoutMs: number): string {
 
 /** undici is slow to load, and a single node does not need it. */
 function loadUndici(): typeof import('undici') {
-  return createRequire(import.meta.url)('undici');
+  return requirePackage('undici');
 }
 
 /** The base URL may include a path, which lets a proxy route to several nodes. */

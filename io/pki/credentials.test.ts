@@ -126,6 +126,11 @@ for (const [name, created, known, typed] of CONVERTED) {
 
 const REFUSED: readonly (readonly [what: string, content: string, pattern: RegExp])[] = [
   ['an empty file', '\n', /is empty; put the certificate in it/],
+  [
+    'UTF-16 without a byte order mark',
+    one.replace(/./gs, '$&\0'),
+    /is UTF-16 without a byte order mark; save it as UTF-8/,
+  ],
   ['a key in place of a certificate', key, /has a private key, but no certificate; use the file/],
   [
     'a file that was cut off',

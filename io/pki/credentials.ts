@@ -203,6 +203,8 @@ function withoutWanted(
     return new FileError(file, problem, `use the file that contains the ${wanted}`);
   }
   if (text.trim() === '') return new FileError(file, 'is empty', `put the ${wanted} in it`);
+  if (text.includes('B\0E\0G\0I\0N'))
+    return new FileError(file, 'is UTF-16 without a byte order mark', 'save it as UTF-8');
   if (text.startsWith('LS0tLS1CRUdJTi')) {
     const fix = { fix: 'decode it with', command: `base64 -d ${shellWord(file)} > ${target}` };
     return new FileError(file, 'is base64-encoded PEM', fix);

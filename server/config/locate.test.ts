@@ -68,7 +68,7 @@ test('every form of a key is found', () => {
   assertLocated(
     'a = 1979-05-27 07:32:00Z\nb = [ 1, 2, # ]\n 3 ]\n__proto__ = 1\nconstructor.x = 2\n',
   );
-  assertLocated('a = 2023-02-30\nb = 07:32\nc = "\\e\\x41"\n');
+  assertLocated('a = 2023-02-30\nd = [2023-02-30, 2023-04-31]\nb = 07:32\nc = "\\e\\x41"\n');
   assertLocated('a = {\n  b = 1, # comment }\n  c = { d = "}" },\n}\n[e]\n[e.f]\n');
 });
 

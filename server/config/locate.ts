@@ -91,7 +91,7 @@ function statementsOf(text: string): AST.TOMLTopLevelTable['body'] | undefined {
   // The package is slow to load, and a config file without mistakes does not need it.
   const { parseTOML }: typeof import('toml-eslint-parser') = requirePackage('toml-eslint-parser');
   // Unlike smol-toml, it rejects a byte order mark and February 30. No offset may change.
-  const plain = text.replace(/^\uFEFF/, ' ').replace(/(=[ \t]*\d{4})-\d\d-\d\d/g, '$1-01-01');
+  const plain = text.replace(/^\uFEFF/, ' ').replace(/([=[,][ \t]*\d{4})-\d\d-\d\d/g, '$1-01-01');
   try {
     return parseTOML(plain, { tomlVersion: '1.1' }).body[0].body;
   } catch {

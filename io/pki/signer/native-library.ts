@@ -1,10 +1,10 @@
 // Loads a vendor's shared library into this process, through koffi.
 // Invariant: the library uses its own OpenSSL, not the one inside Node.js, and stays loaded.
 
-import { createRequire } from 'node:module';
 import { endianness } from 'node:os';
 import { REPACK_FIX } from '../../native-module.ts';
 import { OperatorError } from '../../operator-error.ts';
+import { requirePackage } from '../../packages.ts';
 
 export type NativeFunction = (...values: unknown[]) => unknown;
 
@@ -45,7 +45,7 @@ export function loadKoffi(): Koffi {
     });
   }
   try {
-    return createRequire(import.meta.url)('koffi');
+    return requirePackage('koffi');
   } catch {
     throw new OperatorError({
       problem: 'PKCS#11 needs the native module koffi, which is missing or does not fit this host',

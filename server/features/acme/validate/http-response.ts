@@ -85,7 +85,7 @@ export function getOnce(
     .on('upgrade', onResponse)
     .on('error', onError)
     .end();
-  // This listener runs before the parser, which also accepts other protocols and versions.
+  // This listener runs before the parser, which also accepts HTTP/2.0, RTSP and others.
   socket.on('data', (chunk: Buffer) => {
     if (start.length < PROTOCOL.length) start += chunk.toString('latin1');
     if (!PROTOCOL.startsWith(start.slice(0, PROTOCOL.length)))
