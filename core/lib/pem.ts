@@ -27,6 +27,11 @@ const BOUNDARY = /[-\u2010-\u2015]{2,5}(BEGIN|END) ([A-Z0-9 ]{1,64})[-\u2010-\u2
 /** RFC 1421 headers and whitespace, including invisible characters, even undecoded ones. */
 const NOT_BASE64 = /^[A-Za-z-]+:.*$|[\s\u00ad\u200b\ufffd]/gm;
 
+/** Whether the text is PEM in UTF-16 that was read as UTF-8, for lack of a byte order mark. */
+export function isUnmarkedUtf16(text: string): boolean {
+  return text.includes('B\0E\0G\0I\0N');
+}
+
 /** One block, with a newline at the end. */
 export function pemBlock(label: string, base64: string): string {
   const lines = base64.match(/.{1,64}/g) ?? [];

@@ -4,7 +4,7 @@
 // if it can be converted, the command to do so.
 
 import { X509Certificate } from 'node:crypto';
-import { CRL_LABEL, scanPem } from '../../core/lib/pem.ts';
+import { CRL_LABEL, isUnmarkedUtf16, scanPem } from '../../core/lib/pem.ts';
 import { decodeText, FileError, readFileBytes } from '../files/operator-file.ts';
 import { shellWord } from '../printable.ts';
 import { type DerKind, type Known, knownDer, splitDerValues } from './der-kind.ts';
@@ -203,7 +203,7 @@ function withoutWanted(
     return new FileError(file, problem, `use the file that contains the ${wanted}`);
   }
   if (text.trim() === '') return new FileError(file, 'is empty', `put the ${wanted} in it`);
-  if (text.includes('B\0E\0G\0I\0N'))
+  if (isUnmarkedUtf16(text))
     return new FileError(file, 'is UTF-16 without a byte order mark', 'save it as UTF-8');
   if (text.startsWith('LS0tLS1CRUdJTi')) {
     const fix = { fix: 'decode it with', command: `base64 -d ${shellWord(file)} > ${target}` };

@@ -20,14 +20,35 @@ async function run(...args: string[]): Promise<readonly unknown[]> {
 }
 
 test('an unknown command is reported with the closest match', async () => {
-  assert.is(await usageError('sevre'), "unknown command 'sevre' (Did you mean serve?) []");
+  assert.is(await usageError('sevre'), 'unknown command "sevre"; did you mean "serve"? []');
   assert.is(
     await usageError('-c', 'x', 'config', 'chekc'),
-    "unknown command 'chekc' (Did you mean check?) [config]",
+    'unknown command "chekc"; did you mean "check"? [config]',
   );
-  assert.is(await usageError('frobnicate', '--help'), "unknown command 'frobnicate' []");
-  assert.is(await usageError('help', 'initt'), "unknown command 'initt' (Did you mean init?) []");
-  assert.is(await usageError('ca create'), "unknown command 'ca create' []");
+  assert.is(await usageError('frobnicate', '--help'), 'unknown command "frobnicate" []');
+  assert.is(await usageError('help', 'initt'), 'unknown command "initt"; did you mean "init"? []');
+  assert.is(await usageError('ca create'), 'unknown command "ca create" []');
+});
+
+test('a long form, plural, abbreviation or synonym suggests its command', async () => {
+  for (const [typed, intended] of [
+    ['certificate list', 'cert'],
+    ['Certificates', 'cert'],
+    ['configuration check', 'config'],
+    ['conf', 'config'],
+    ['eab-keys', 'eab'],
+    ['cas', 'ca'],
+    ['authorities', 'ca'],
+    ['statistics', 'stats'],
+    ['simulate', 'sim'],
+    ['cert ls', 'list'],
+    ['node delete', 'remove'],
+    ['operator remove', 'delete'],
+    ['cert list --token=x', '--token-file'],
+  ] as const) {
+    assert.match(await usageError(...typed.split(' ')), `did you mean "${intended}"?`);
+  }
+  assert.is(await usageError('cancel'), 'unknown command "cancel" []');
 });
 
 test('every argument and option takes an account ID that begins with dashes', async () => {
@@ -129,7 +150,7 @@ test('an incomplete option is reported', async () => {
       `--config needs a value: FILE; if "${next}" is the value, use "--config=${next}" [config check]`,
     );
   }
-  assert.match(await usageError('init', '--force=no'), "unknown option '--force=no'");
+  assert.match(await usageError('init', '--force=no'), '--force does not take a value');
   assert.is(
     await usageError('serve', '-c', 'a', '--config', 'b'),
     '--config was given more than once [serve]',
@@ -211,7 +232,7 @@ test('a missing positional argument is reported', async () => {
   assert.match(await usageError('node', 'remove', 'a', 'b'), 'too many arguments');
   assert.match(await usageError('node', 'remove', '-x'), 'unknown option "-x"');
   assert.match(await usageError('revoke', ''), 'SERIAL is empty: Serial number in hex');
-  assert.match(await usageError(''), "unknown command ''");
+  assert.match(await usageError(''), 'unknown command ""');
 });
 
 test('a positional argument may come before, between or after the options', async () => {

@@ -3,7 +3,6 @@
 // Invariant: an option is never taken for a value, and a misspelled option never for another one.
 
 import { ExplainedError } from '../../core/lib/explanation.ts';
-import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/printable.ts';
 import {
   type Command,
@@ -14,8 +13,9 @@ import {
   type OptionValues,
   spellings,
 } from './command.ts';
+import { intendedWord } from './intended-word.ts';
 import { GLOBAL_OPTIONS, HELP, VERSION } from './options.ts';
-import { parseArguments, refuseCommand } from './parser.ts';
+import { parseArguments } from './parser.ts';
 
 export type CommandLine =
   /** `rest`: the remaining arguments, for a command that parses its own. */
@@ -51,7 +51,7 @@ export async function parseCommandLine(
       if (options.some((arg) => isSpelled(HELP, arg))) return { kind: 'help', words };
       if ([...options, ...rest].some((arg) => isSpelled(VERSION, arg))) return { kind: 'version' };
     }
-    if (command === undefined) return await refuseCommand(words, operands[0], commands);
+    if (command === undefined) throw unknownCommand(operands[0], nextWords(words, commands));
     return { kind: 'run', command, values: await parseArguments(command, options, operands), rest };
   } catch (error) {
     if (!(error instanceof ExplainedError)) throw error;
@@ -92,14 +92,16 @@ function takeOption(
   // commander would read `-out` as `-o ut`, and would not know whether a value follows.
   if (option === undefined) {
     const names = known.map(({ name }) => `--${name}`);
-    const close = nearest(spelled, names);
     const mayBeArgument = commands.every(({ argument }) => argument !== undefined);
     const advice = mayBeArgument ? 'if it is an argument, put -- before it' : undefined;
-    const fix = close ? `did you mean ${quote(close)}?` : advice;
+    const fix = suggestion(spelled, names) ?? advice;
     throw new ExplainedError({ problem: `unknown option ${quote(spelled)}`, fix });
   }
+  if (option.value === undefined) {
+    if (spelled === arg) return [arg];
+    throw new ExplainedError(`${spelled} does not take a value`);
+  }
   if (spelled !== arg) return [arg.replace(spelled, `--${option.name}`)];
-  if (option.value === undefined) return [arg];
   const { value = '' } = queue.next();
   // commander would take `--dry-run` for the file in `--out $UNSET --dry-run`.
   const isLong = value.startsWith('--') && !GENERATED_ID.test(value);
@@ -110,6 +112,17 @@ function takeOption(
     });
   }
   return [arg, value];
+}
+
+function unknownCommand(typed: string | undefined, known: readonly string[]): ExplainedError {
+  if (typed === undefined) return new ExplainedError('missing command');
+  const problem = `unknown command ${quote(typed)}`;
+  return new ExplainedError({ problem, fix: suggestion(typed, known) });
+}
+
+function suggestion(typed: string, known: readonly string[]): string | undefined {
+  const word = intendedWord(typed, known);
+  return word && `did you mean ${quote(word)}?`;
 }
 
 function isSpelled(option: Option, arg: string): boolean {

@@ -5,13 +5,7 @@
 import type { CommanderError, Command as Parser } from 'commander';
 import { ExplainedError } from '../../core/lib/explanation.ts';
 import { sanitizeLine } from '../../io/printable.ts';
-import {
-  type Argument,
-  type Command,
-  nextWords,
-  type Option,
-  type OptionValues,
-} from './command.ts';
+import type { Argument, Command, Option, OptionValues } from './command.ts';
 import { HELP, VERSION } from './options.ts';
 
 const MAX_ERROR_LENGTH = 300;
@@ -61,18 +55,6 @@ export async function parseArguments(
   if (argument === undefined || args.length === 0) return values;
   if (args.includes('')) throw new ExplainedError(`${argument.name} is empty: ${argument.doc}`);
   return values.set(argument.name, args.join('\0'));
-}
-
-/** Throws for `typed`, which cannot follow `words`, with a suggestion. */
-export async function refuseCommand(
-  words: readonly string[],
-  typed: string | undefined,
-  commands: readonly Command[],
-): Promise<never> {
-  const parser = await createParser(words);
-  for (const word of nextWords(words, commands)) parser.command(word);
-  if (typed !== undefined) parser.parse(['--', typed], { from: 'user' });
-  throw new ExplainedError('missing command');
 }
 
 function flagsOf({ name, short, value }: Option): string {

@@ -97,6 +97,17 @@ akamu config check: error: unknown option "--jsno"; did you mean "--json"?
   });
 });
 
+test('a typo with a suggestion gets no list of commands', async () => {
+  assert.is(
+    (await akamu(['cret', 'list'])).err,
+    `Usage: akamu [options] [command]
+Help:  akamu --help
+
+akamu: error: unknown command "cret"; did you mean "cert"?
+`,
+  );
+});
+
 test('a missing or unknown command prints the available commands, followed by the error', async () => {
   const alone = await akamu([]);
   assert.equal([alone.code, alone.out], [2, '']);
@@ -108,7 +119,7 @@ test('a missing or unknown command prints the available commands, followed by th
   const half = await akamu(['node', 'drop']);
   assert.match(
     half.err,
-    /\n {2}node identity [\s\S]*\nakamu node: error: unknown command 'drop'\n$/,
+    /\n {2}node identity [\s\S]*\nakamu node: error: unknown command "drop"\n$/,
   );
 });
 

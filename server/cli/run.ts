@@ -59,8 +59,9 @@ async function usageErrorText(
   context: Context,
 ): Promise<string> {
   const help = await helpText(words, commands, painter(context.hasColors.stderr));
-  const usage = `${help.split('\n', 1)}\nHelp:  akamu ${words.join(' ')} --help\n`;
-  return `${findCommand(words, commands) ? usage : help}\n${errorText(words, error, context)}`;
+  const usage = `${help.split('\n', 1)}\nHelp:  ${['akamu', ...words, '--help'].join(' ')}\n`;
+  const isLost = error.fix === undefined && findCommand(words, commands) === undefined;
+  return `${isLost ? help : usage}\n${errorText(words, error, context)}`;
 }
 
 function errorText(words: readonly string[], error: unknown, context: Context): string {

@@ -99,6 +99,10 @@ test('anything else is named in the error', () => {
     [pasted.slice(0, 150), /base64 text is incomplete/],
     ['', /found no CSR/],
     ['hello, world', /found no CSR/],
+    [
+      Buffer.from('-----BEGIN CERTIFICATE REQUEST-----', 'utf16le'),
+      /UTF-16 without a byte order mark/,
+    ],
     [pem.slice(0, 150), /incomplete/],
     [pem.replace(/\n.*\n/, '\n'), /incomplete/],
     [pem + pem, /found 2 CSRs/],

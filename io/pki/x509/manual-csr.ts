@@ -21,7 +21,7 @@ import {
   NAME_TYPES,
   splitPrefix,
 } from '../../../core/lib/names/name-types.ts';
-import { scanPem } from '../../../core/lib/pem.ts';
+import { isUnmarkedUtf16, scanPem } from '../../../core/lib/pem.ts';
 import { decodeText } from '../../files/operator-file.ts';
 import { octetString, TAG } from '../der.ts';
 import { knownDer } from '../der-kind.ts';
@@ -162,6 +162,7 @@ function csrIn(bytes: Uint8Array, depth: number): Uint8Array {
   const other = binary ?? kinds.find((kind) => kind !== undefined);
   if (other !== undefined) refuse(`expected a CSR, but found this instead: ${other}`);
   if (isPem) refuse('the PEM block is incomplete or corrupted');
+  if (isUnmarkedUtf16(text)) refuse('found UTF-16 without a byte order mark; save it as UTF-8');
   const decoded = depth > 0 ? fromBase64(text.replace(/\s/g, '')) : undefined;
   const isDamaged = blocks.length > 0 && (decoded === undefined || decoded[0] === TAG.sequence);
   if (isDamaged) refuse('the base64 text is incomplete or corrupted');

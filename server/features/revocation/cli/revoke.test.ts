@@ -71,7 +71,7 @@ test('invalid values are usage errors that list the valid ones', async () => {
     [['cert', 'revoke', 'ab', '--without-certificate', '--name', 'a'], /not both/],
     [['cert', 'revoke', 'ann'], /akamu cert revoke --exact-name ann/],
     [['account', 'deactivate'], /'ID': Account ID \(the last part of the account URL\)/],
-    [['account', 'deactivated', 'x'], /Did you mean deactivate\?/],
+    [['account', 'deactivated', 'x'], /did you mean "deactivate"\?/],
     [['eab'], /akamu eab: error: missing command/],
     [['eab', 'revoke'], /missing required argument 'KID'/],
   ];
