@@ -85,7 +85,7 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /** As `decodeText`, for a file that is read in chunks. `head` is its first chunk. */
-export function decoderFor(head: Uint8Array): TextDecoder {
+export function textDecoderFor(head: Uint8Array): TextDecoder {
   return new TextDecoder(getBOMEncoding(head) ?? 'utf-8');
 }
 

@@ -3,7 +3,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { scanPem } from '../../core/lib/pem.ts';
-import { decoderFor, decodeText, readFileBytes } from '../files/operator-file.ts';
+import { decodeText, readFileBytes, textDecoderFor } from '../files/operator-file.ts';
 import { type DerKind, knownDer, splitDerValues } from './der-kind.ts';
 import { fromPem, toPem } from './pem.ts';
 
@@ -68,7 +68,7 @@ export function withParts(
 
 /** The text around the blocks may be in any code page. Latin-1 keeps its bytes. */
 function isEightBit(bytes: Uint8Array): boolean {
-  return decoderFor(bytes).encoding === 'utf-8' && !isUtf8(bytes);
+  return textDecoderFor(bytes).encoding === 'utf-8' && !isUtf8(bytes);
 }
 
 function derPart(der: Uint8Array): Part {

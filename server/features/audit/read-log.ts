@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream';
 import type { TextDecoder } from 'node:util';
 import { createGunzip } from 'node:zlib';
 import { errorCode } from '../../../core/lib/errors.ts';
-import { decoderFor, FileError, systemError } from '../../../io/files/operator-file.ts';
+import { FileError, systemError, textDecoderFor } from '../../../io/files/operator-file.ts';
 import type { Progress } from '../../../io/progress.ts';
 
 /** Far longer than any entry, even inside a syslog daemon's JSON. */
@@ -19,7 +19,7 @@ export async function* readLog(file: string, progress?: Progress): AsyncGenerato
   let partial = '';
   for await (const chunk of readChunks(file, progress)) {
     // Not strict, because other programs' messages may be in any encoding.
-    decoder ??= decoderFor(chunk);
+    decoder ??= textDecoderFor(chunk);
     const lines = decoder.decode(chunk, { stream: true }).split('\n');
     lines[0] = partial.length > MAX_LINE_LENGTH ? partial : truncate(partial + lines[0]);
     partial = lines.pop()!;

@@ -9,10 +9,10 @@ import { createGunzip } from 'node:zlib';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { scanPem } from '../../../../core/lib/pem.ts';
 import {
-  decoderFor,
   decodeText,
   FileError,
   systemError,
+  textDecoderFor,
 } from '../../../../io/files/operator-file.ts';
 import { certificatesAndCrls, readCertificates } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
@@ -180,7 +180,7 @@ function* entriesIn(file: string, bytes: Uint8Array): Generator<Entry> {
 async function* decode(chunks: Chunks): AsyncGenerator<string> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   for await (const chunk of chunks) {
-    decoder ??= decoderFor(chunk);
+    decoder ??= textDecoderFor(chunk);
     yield decoder.decode(chunk, { stream: true });
   }
   yield '\n';
