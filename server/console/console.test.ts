@@ -115,7 +115,7 @@ test('a request target that is not a URL matches no page, but gets a response', 
 });
 
 test('the script and the style sheet are served as files with an ETag', async () => {
-  for (const name of ['console.css', 'main.js', 'batch.js', 'console.svg']) {
+  for (const name of ['console.css', 'main.js', 'console.svg']) {
     const first = await get(`${UI}/${name}`);
     assert.is(first.status, 200);
     const again = await get(`${UI}/${name}`, { 'If-None-Match': first.headers.get('etag')! });

@@ -33,6 +33,7 @@ export type Console = (
 
 /** Also served without the console's prefix, as in the link that a new server prints. */
 const LOGIN = '/login';
+const SCRIPT = new URL('../../dist/server/console-script-main.js', import.meta.url);
 
 /** The part of a page's context that is the same for every viewer. */
 export type Site = Pick<Viewer, 'caName' | 'baseUrl' | 'routes'> & {
@@ -42,8 +43,7 @@ export type Site = Pick<Viewer, 'caName' | 'baseUrl' | 'routes'> & {
 export function openConsole(site: () => Site): Console {
   const files = new Map<string, WebResponse>([
     ['/console.css', file('text/css', CONSOLE_STYLE)],
-    ['/main.js', script(new URL('../../dist/server/console-script-main.js', import.meta.url))],
-    ['/batch.js', script(new URL('../../dist/server/console-script-batch.js', import.meta.url))],
+    ['/main.js', file('text/javascript', readFileSync(SCRIPT, 'utf8'))],
     ['/console.svg', file('image/svg+xml', iconOf(LOGO))],
   ]);
   return (fullPath, message, openApi, ssoUrl) => {
@@ -155,10 +155,6 @@ export function document(status: number, page: Html): WebResponse {
     ...COMMON,
   ] as const;
   return { status, headers, body: page.markup, route: 'admin' };
-}
-
-function script(bundle: URL): WebResponse {
-  return file('text/javascript', readFileSync(bundle, 'utf8'));
 }
 
 function file(type: string, body: string): WebResponse {

@@ -1,5 +1,5 @@
 // Form fields, dialogs, and the buttons that copy and download.
-// Invariant: a control's behaviour is declared in its attributes, which script/main.ts reads.
+// Invariant: a control's behaviour is declared in its attributes, which script/controls.ts reads.
 
 import { ownValue } from '../../core/lib/json.ts';
 import { scanPem } from '../../core/lib/pem.ts';

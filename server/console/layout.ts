@@ -32,7 +32,7 @@ ${pages.map(searchBox)}
 <main id="main"><div id="alert" role="alert"></div>
 ${unreachable.size === 0 ? undefined : html`<p class="notice"><b>This page may be incomplete:</b> ${unreachableText([...unreachable.values()])}.</p>`}
 ${[...warnings.values()].map((warning) => html`<p class="notice sentence">${explanationText(warning)}.</p>`)}
-<div id="batches" data-operator="${caller.name}"></div><script type="module" src="${UI}/batch.js"></script>
+<div id="batches" data-operator="${caller.name}"></div>
 ${content}
 </main>
 </div>`,

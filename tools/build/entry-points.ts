@@ -1,5 +1,5 @@
 // The modules that become a file of their own in dist/. Each contains everything that it imports,
-// except the other entry points and, on Node.js, the installed packages.
+// except, on Node.js, the other entry points and most packages.
 
 export const SERVER: readonly string[] = [
   'server/main.ts',
@@ -22,7 +22,6 @@ export const SIMULATOR: readonly string[] = [
 
 export const BROWSER: readonly string[] = [
   'server/console/script/main.ts',
-  'server/console/script/batch.ts',
   'sim/play/browser/main.ts',
   'sim/viewer/main.ts',
 ];

@@ -2,7 +2,7 @@
 // Invariant: it sends only what the preview held. What is left stays in the browser's storage until
 // it is done or dismissed, because a request can be repeated.
 
-import { element, type Json, send } from './main.ts';
+import { element, type Json, send } from './controls.ts';
 
 /** `data-batch` has one as JSON. */
 interface Batch {
@@ -26,11 +26,12 @@ const AT_ONCE = 4;
 const SAVE_MS = 500;
 const TIMED_MS = 3_600_000;
 
-const region = document.getElementById('batches')!;
+/** Only the pages of an operator who has logged in have it. */
+const region = document.getElementById('batches');
 /** Operators may share a browser. A key ends with the time of its preview. */
-const prefix = `batch ${JSON.stringify(region.dataset['operator'])} `;
+const prefix = `batch ${JSON.stringify(region?.dataset['operator'])} `;
 
-for (const [key, text] of Object.entries(localStorage))
+for (const [key, text] of region === null ? [] : Object.entries(localStorage))
   if (key.startsWith(prefix)) offerRest(addNotice(), key, JSON.parse(text));
 
 document.querySelector<HTMLElement>('[data-batch]')?.addEventListener('click', ({ target }) => {
@@ -149,5 +150,5 @@ function actions({ link: [text, href] }: Batch, ...controls: readonly HTMLElemen
 
 function addNotice(): HTMLElement {
   const notice = Object.assign(element('div', ''), { className: 'notice warn', tabIndex: -1 });
-  return region.appendChild(notice);
+  return region!.appendChild(notice);
 }
