@@ -34,9 +34,7 @@ test('only the host passes orders to the signer', () => {
 
 test('outside the CA, a file that signs a certificate asks the gate', () => {
   const signers = filesWith(/\b(?:signCertificate|issueLeaf|issueOwn)(?:Async)?\(/);
-  const outside = signers.filter(
-    (path) => !/^(?:server\/ca|io\/pki)\//.test(path),
-  );
+  const outside = signers.filter((path) => !/^(?:server\/ca|io\/pki)\//.test(path));
   assert.equal(outside, filesWith(/^ +requireApproval\(/m));
 });
 

@@ -1,6 +1,6 @@
 // The calls that a session makes to a PKCS#11 module, which is a script here.
 
-import modules from 'node:module';
+import { Module } from 'node:module';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { withStub } from '../../testing/builtin-stub.ts';
@@ -72,7 +72,7 @@ async function run(script: Script, use = (_: Session): void => {}): Promise<stri
   };
   const uri = { modulePath: '/module.so', token: {}, ...script.uri } as TokenUri;
   const open = () => use(new Session(uri, 'pin' in script ? script.pin : '1234', true));
-  await withStub(modules, 'createRequire', (() => () => koffi) as never, () =>
+  await withStub(Module.prototype, 'require', (() => koffi) as never, () =>
     withStub(Atomics, 'wait', (() => calls.push('pause')) as never, open),
   ).catch((error) => calls.push(error instanceof PinRejected ? 'PinRejected' : error.message));
   return calls.join(' ');
