@@ -181,10 +181,13 @@ async function measureLoad(run: Run): Promise<CpuRow[]> {
       for (const client of clients) client.close();
     }
   };
-  const samples: number[][] = [];
-  for (let i = 0; i < 2 * rounds; i++) samples.push(await Promise.all(run.builds.map(measure)));
-  const warm = samples.slice(rounds);
-  const values = run.builds.map((_, i) => median(warm.map((round) => round[i]!)));
+  // The builds run at the same time, and take turns to start first.
+  const samples = new Map<Build, number[]>(run.builds.map((build) => [build, []]));
+  for (let round = 0; round < 2 * rounds; round++) {
+    const builds = round % 2 === 0 ? run.builds : run.builds.toReversed();
+    await Promise.all(builds.map(async (build) => samples.get(build)!.push(await measure(build))));
+  }
+  const values = [...samples.values()].map((each) => median(each.slice(rounds)));
   return [{ name: LOAD.name, unit: 'ms a certificate', values }];
 }
 
