@@ -8,6 +8,7 @@ import {
   fromBase64Url,
   fromHex,
   fromUtf8,
+  textFromBase64Url,
   toBase64,
   toBase64Url,
   toHex,
@@ -110,6 +111,24 @@ test('UTF-8 matches Node.js in both directions, lone surrogates becoming U+FFFD'
 
 test('a byte order mark stays in the text', () => {
   assert.is(fromUtf8(toUtf8('\uFEFFa')), '\uFEFFa');
+});
+
+test('decoding base64url to text matches decoding its bytes, at any length, or fails entirely', async () => {
+  const spelled = (text: string): string => toBase64Url(toUtf8(text));
+  for (const broken of ['QQ=', 'a+bc', 'A', '_w', `${spelled('a'.repeat(20_000))}=`]) {
+    assert.is(textFromBase64Url(broken), undefined, broken.slice(0, 20));
+  }
+  for (const length of [0, 1, 2, 3, 8191, 8192, 8193, 20_000]) {
+    const text = 'ab'.repeat(length).slice(0, length);
+    assert.is(textFromBase64Url(spelled(text)), text, `${length}`);
+  }
+  // A longer, previously decoded value must not leak through.
+  assert.is(textFromBase64Url(spelled('é')), 'é');
+  await fc.assert(
+    fc.property(anyBytes, (bytes) => {
+      assert.is(textFromBase64Url(toBase64Url(bytes)), fromUtf8(bytes));
+    }),
+  );
 });
 
 test('hexadecimal refuses odd lengths and other characters, and reads both cases', async () => {

@@ -10,16 +10,35 @@ declare const TextDecoder: new (
 
 const ENCODER = new TextEncoder();
 const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+const URL_SAFE = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
+const VALUES = Int8Array.from({ length: 128 }, (_, code) =>
+  URL_SAFE.indexOf(String.fromCharCode(code)),
+);
+/** A reusable buffer for decoding to text. A new array each time would be allocated off-heap. */
+const SCRATCH: Uint8Array = new Uint8Array(8192);
 
 /** Unpadded base64url (RFC 4648 §5). */
 export function toBase64Url(bytes: Uint8Array): string {
   return bytes.toBase64({ alphabet: 'base64url', omitPadding: true });
 }
 
-/** Decodes unpadded base64url; undefined for padding, other alphabets or stray bits. */
+/**
+ * Decodes unpadded base64url; undefined for padding, other alphabets or stray bits. For the short
+ * members of a JWS, Uint8Array.fromBase64 and a round trip would add 1% to a certificate's CPU time.
+ */
 export function fromBase64Url(text: string): Uint8Array | undefined {
-  const bytes = attempt(() => Uint8Array.fromBase64(text, { alphabet: 'base64url' }));
-  return bytes && toBase64Url(bytes) === text ? bytes : undefined;
+  const bytes = new Uint8Array(lengthOf(text));
+  return decodeInto(text, bytes) ? bytes : undefined;
+}
+
+/** Decodes unpadded base64url and then UTF-8; undefined if either is malformed. */
+export function textFromBase64Url(text: string): string | undefined {
+  const length = lengthOf(text);
+  if (length > SCRATCH.length) {
+    const bytes = fromBase64Url(text);
+    return bytes && fromUtf8(bytes);
+  }
+  return decodeInto(text, SCRATCH) ? fromUtf8(SCRATCH.subarray(0, length)) : undefined;
 }
 
 /** Padded base64 (RFC 4648 §4). */
@@ -82,4 +101,42 @@ function attempt<T>(decode: () => T): T | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** The decoded length of unpadded base64. */
+function lengthOf(text: string): number {
+  return Math.floor((text.length * 3) / 4);
+}
+
+/** Decodes into the start of `bytes`. Returns false if the text is malformed. */
+function decodeInto(text: string, bytes: Uint8Array): boolean {
+  const tail = text.length % 4;
+  if (tail === 1) return false;
+  let out = 0;
+  for (let i = 0; i + 4 <= text.length; i += 4) {
+    // A character outside the alphabet is -1, and its sign survives every shift and OR.
+    const chunk =
+      (valueAt(text, i) << 18) |
+      (valueAt(text, i + 1) << 12) |
+      (valueAt(text, i + 2) << 6) |
+      valueAt(text, i + 3);
+    if (chunk < 0) return false;
+    bytes[out++] = chunk >> 16;
+    bytes[out++] = chunk >> 8;
+    bytes[out++] = chunk;
+  }
+  return tail === 0 || decodeTail(text.slice(-tail), bytes, out);
+}
+
+/** Decodes the last two or three characters; false when a bit beyond the last byte is set. */
+function decodeTail(tail: string, bytes: Uint8Array, out: number): boolean {
+  const third = tail.length === 3 ? valueAt(tail, 2) : 0;
+  const chunk = (valueAt(tail, 0) << 18) | (valueAt(tail, 1) << 12) | (third << 6);
+  bytes[out] = chunk >> 16;
+  if (tail.length === 3) bytes[out + 1] = chunk >> 8;
+  return chunk >= 0 && (chunk & (tail.length === 3 ? 0xff : 0xffff)) === 0;
+}
+
+function valueAt(text: string, index: number): number {
+  return VALUES[text.charCodeAt(index)] ?? -1;
 }

@@ -4,7 +4,7 @@
 // Invariant: only the signed parts, the protected header and the payload, are ever used. Input that
 // two parsers could read differently is rejected.
 
-import { equalBytes, fromBase64Url, fromUtf8 } from '../../../lib/bytes.ts';
+import { equalBytes, fromBase64Url, textFromBase64Url } from '../../../lib/bytes.ts';
 import { isJsonObject, type Json, type JsonObject, readJson } from '../../../lib/json.ts';
 import {
   algorithmsFor,
@@ -226,8 +226,9 @@ function decode(name: string, text: string): Uint8Array {
 }
 
 function decodeText(name: string, text: string): string {
-  const decoded = fromUtf8(decode(name, text));
+  const decoded = textFromBase64Url(text);
   if (decoded !== undefined) return decoded;
+  decode(name, text);
   throw malformed(`"${name}" is not UTF-8`);
 }
 
