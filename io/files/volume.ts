@@ -9,7 +9,6 @@ import { fileURLToPath } from 'node:url';
 import { callsThrough, type FileCall, type FileCalls, LOCAL_CALLS } from './file-calls.ts';
 import type { Request, Response } from './volume-process.ts';
 
-// The path of the compiled module, which is next to this one.
 const PROGRAM = fileURLToPath(new URL('./volume-process.ts', import.meta.url));
 
 const CALL_MS = 5_000;

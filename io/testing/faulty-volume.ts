@@ -13,7 +13,6 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 
-// The path of the compiled module, which is next to this one.
 const PRELOAD = new URL('./faulty-volume-preload.ts', import.meta.url).href;
 
 export class FaultyVolume {

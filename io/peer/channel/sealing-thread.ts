@@ -15,7 +15,6 @@ const TIMEOUT_MS = 5_000;
 /** Control tasks, which are exempt from the queue limit. */
 const OWN_TASKS: readonly Task[0][] = ['members', 'keys'];
 
-// The compiled worker module is next to this one.
 const WORKER = new URL('./sealing-worker.ts', import.meta.url);
 
 interface Waiting {

@@ -9,7 +9,6 @@ import { StoreError } from '../store.ts';
 import { type AbortableConnection, withDeadline } from './deadline.ts';
 import type { Answer, Question } from './sqlite-reader-process.ts';
 
-// The path of the compiled module, which is next to this one.
 const PROGRAM = fileURLToPath(new URL('./sqlite-reader-process.ts', import.meta.url));
 
 /** Runs one query at a time. Rejects with a `StoreError`, also if the file cannot be opened. */

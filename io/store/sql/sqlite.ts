@@ -27,7 +27,6 @@ interface Waiting {
   readonly reject: (error: StoreError) => void;
 }
 
-// The path of the compiled module, which is next to this one.
 const WORKER = new URL('./sqlite-worker.ts', import.meta.url);
 
 /** Opens or creates the database `file`. Rejects with a `StoreError` that names the remedy. */
