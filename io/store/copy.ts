@@ -4,6 +4,9 @@
 
 import { hash } from 'node:crypto';
 import type { Selection } from '../../core/crdt/columns.ts';
+import type { StoredRecord } from '../../core/crdt/record.ts';
+import type { Schema } from '../../core/crdt/schema.ts';
+import { recordToRow } from './changes.ts';
 import { type FoundRow, rowToRecord } from './row.ts';
 import type { Store } from './store.ts';
 
@@ -13,6 +16,8 @@ export interface Source {
   /** The next record kind after this one, in the database's sort order. */
   kindAfter(kind: string): Promise<string | undefined>;
   select(selection: Selection): Promise<FoundRow[]>;
+  /** Its SQLite file, if the columns and search terms in it can be copied instead of derived. */
+  copyableFile?(): string | undefined;
 }
 
 export const COUNT_RECORDS = 'SELECT count(*) FROM records';
@@ -28,30 +33,59 @@ export async function backupFingerprint(source: Source): Promise<string> {
 /** Small enough that a page of the largest records fits in memory. */
 export const PAGE_RECORDS = 500;
 
-/** Returns the number of records copied. */
-export async function copyAll(
+/** Returns their number. The target stays unfinished until `finishCopy`. */
+export async function copyRecords(
+  schema: Schema,
   source: Source,
   target: Store,
   onCopied?: (records: number) => void,
 ): Promise<number> {
   const mark = await backupFingerprint(source);
   await target.commit({ records: [], forget: [], meta: new Map([[UNFINISHED, mark]]) });
+  const file = target.beginBulk && source.copyableFile?.();
+  // While SQLite copies the rows in its own thread, this one checks them as a commit would.
+  const write = async (records: readonly StoredRecord[]): Promise<void> => {
+    if (file === undefined) return target.commit({ records, forget: [], meta: new Map() });
+    for (const record of records) recordToRow(schema, record);
+  };
+  const [, count] = await Promise.all([
+    target.beginBulk?.(file),
+    writePages(source, write, onCopied),
+  ]);
+  await target.endBulk?.();
+  return count;
+}
+
+/** Metadata goes last: until it is written, the copied records do not belong to any node. */
+export async function finishCopy(source: Source, target: Store): Promise<void> {
+  // The copy of an unfinished source stays unfinished.
+  const meta = new Map<string, string | null>([[UNFINISHED, null], ...(await source.meta())]);
+  await target.commit({ records: [], forget: [], meta });
+}
+
+/** Prepares each page while the previous one is being written. */
+async function writePages(
+  source: Source,
+  write: (records: readonly StoredRecord[]) => Promise<void>,
+  onCopied?: (records: number) => void,
+): Promise<number> {
   let count = 0;
+  let written: Promise<void> | undefined;
   let kind = await source.kindAfter('');
   while (kind !== undefined) {
     let page = await source.select({ kind, limit: PAGE_RECORDS });
     while (page.length > 0) {
-      const records = page.map((row) => rowToRecord(...row));
-      await target.commit({ records, forget: [], meta: new Map() });
+      const previous = written;
+      written = write(page.map((row) => rowToRecord(...row)));
+      // It is awaited only after the next page has been read.
+      written.catch(() => {});
+      await previous;
       count += page.length;
       onCopied?.(count);
       page = await source.select({ kind, limit: PAGE_RECORDS, afterId: page.at(-1)![1] });
     }
     kind = await source.kindAfter(kind);
   }
-  // Metadata goes last: until it is written, the copied records do not belong to any node.
-  // The copy of an unfinished source stays unfinished.
-  const meta = new Map<string, string | null>([[UNFINISHED, null], ...(await source.meta())]);
-  await target.commit({ records: [], forget: [], meta });
+  await written;
   return count;
 }

@@ -85,6 +85,12 @@ export interface Store {
   check(): Promise<void>;
   /** SQLite only: rewrites the files without deleted data. A failure leaves the store usable. */
   vacuum?(): Promise<void>;
+  /**
+   * SQLite only: makes the commits until `endBulk` one fast transaction, which `close` discards.
+   * It begins with the records and search terms of `file`, a database with the same schema.
+   */
+  beginBulk?(file?: string): Promise<void>;
+  endBulk?(): Promise<void>;
   stats(): StoreStats;
   /** Finishes pending requests, then releases the database. Idempotent. */
   close(): Promise<void>;

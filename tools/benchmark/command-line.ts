@@ -21,6 +21,7 @@ import { predictionBenchmark } from './prediction.ts';
 import { previewBenchmark } from './preview.ts';
 import { renewalsBenchmark } from './renewals.ts';
 import { repairBenchmark } from './repair.ts';
+import { restoreBenchmark } from './restore.ts';
 import { searchBenchmark } from './search.ts';
 import { simBenchmark } from './sim.ts';
 
@@ -44,6 +45,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   repairBenchmark,
   crlBenchmark,
   journalBenchmark,
+  restoreBenchmark,
   importBenchmark,
   gossipBenchmark,
   channelBenchmark,

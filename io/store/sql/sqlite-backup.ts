@@ -5,7 +5,16 @@
 // Never here: which files are bundled (server/features/backup/node-files.ts).
 
 import { once } from 'node:events';
-import { closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { errorMessage } from '../../../core/lib/errors.ts';
@@ -19,12 +28,13 @@ import { type Store, StoreError } from '../store.ts';
 import { appendChecksum, hasChecksum, matchesChecksum } from './backup-checksum.ts';
 import { MIGRATIONS } from './schema.ts';
 import { connectSqlite, type SqliteConnection } from './sqlite-driver.ts';
-import { APPLICATION_ID } from './sqlite-open.ts';
+import { APPLICATION_ID, inodeOf, versionOf } from './sqlite-open.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
 import { selectionQuery } from './sqlite-select.ts';
 
 /** How long the copy waits for one of the node's commits. */
 const BUSY_MS = 30_000;
+const NEWEST_VERSION = MIGRATIONS.at(-1)!.version;
 const PROGRESS_MS = 200;
 const COPY_WORKER = new URL('./sqlite-copy-worker.ts', import.meta.url);
 
@@ -221,11 +231,10 @@ function findDamage(database: SqliteConnection): string | undefined {
 }
 
 function requireKnownVersion(database: SqliteConnection, file: string): void {
-  const version = Number(database.prepare('SELECT max(version) FROM migrations').get()?.[0]);
-  const known = MIGRATIONS.at(-1)!.version;
-  if (version <= known) return;
+  const version = versionOf(database);
+  if (version <= NEWEST_VERSION) return;
   const detail = {
-    problem: `${file} has schema version ${version}, but this Akamu supports up to ${known}`,
+    problem: `${file} has schema version ${version}, but this Akamu supports up to ${NEWEST_VERSION}`,
     fix: 'restore it with the version that wrote it',
   };
   throw new StoreError('newer', detail);
@@ -238,8 +247,15 @@ function backupIn(database: SqliteConnection, file: string): Backup {
   );
   const sealed = valueIn(database, 'sealed_files');
   const createdMs = valueIn(database, 'backup_info');
+  const path = realpathSync(file);
+  const inode = inodeOf(path);
   return {
     file,
+    // The next backup may have replaced the file since it was verified.
+    copyableFile: () =>
+      inodeOf(path) === inode && hasChecksum(path) && versionOf(database) === NEWEST_VERSION
+        ? path
+        : undefined,
     sealed: sealed === undefined ? undefined : Buffer.from(String(sealed), 'base64'),
     createdMs: createdMs === undefined ? undefined : Number(createdMs),
     hasChecksum: hasChecksum(file),

@@ -29,6 +29,10 @@ const UPSERT_ALL = `${INSERT}, owner = excluded.owner, name = excluded.name,
     expires_ms = excluded.expires_ms`;
 const AFTER = `SELECT ${RECORD_COLUMNS} FROM records
   WHERE origin = ? AND seq > ? ORDER BY seq, kind, id LIMIT ?`;
+// With `SELECT *`, SQLite would copy the source's indexes too, with any damage that they have.
+const COPY_SOURCE = `INSERT OR REPLACE INTO records
+    SELECT kind, id, origin, seq, owner, name, state, expires_ms, fields FROM source.records;
+  INSERT OR IGNORE INTO search_terms SELECT term, at_ms, id FROM source.search_terms`;
 
 export const TERMS_AT_ONCE = 10;
 
@@ -36,6 +40,7 @@ export class SqliteDatabase {
   readonly #opened: OpenDatabase;
   readonly #statements = new Map<string, SqliteStatement>();
   #failure: string | undefined;
+  #isBulk = false;
 
   constructor(file: string, options: SqliteOptions) {
     this.#opened = openDatabase(file, options);
@@ -47,17 +52,31 @@ export class SqliteDatabase {
 
   /** Writes the batch atomically and durably. After a failure, every further call throws. */
   commit(batch: PackedBatch): void {
-    this.#requireHealthy();
-    try {
-      this.#statement('BEGIN IMMEDIATE').run();
+    this.#stopOnFailure(() => {
+      if (!this.#isBulk) this.#statement('BEGIN IMMEDIATE').run();
       this.#write(batch);
-      this.#statement('COMMIT').run();
+      if (!this.#isBulk) this.#statement('COMMIT').run();
       this.#opened.requireInPlace();
-    } catch (error) {
-      this.#failure = String(error);
-      rollBack(this.#opened.database);
-      throw error;
-    }
+    });
+  }
+
+  beginBulk(file?: string): void {
+    this.#stopOnFailure(() => {
+      this.#isBulk = true;
+      this.#opened.tuneFor('bulk');
+      // Without a file, an empty database gives `endBulk` something to detach.
+      this.#statement('ATTACH ? AS source').run(file ?? ':memory:');
+      this.#statement('BEGIN').run();
+      if (file !== undefined) this.#opened.database.exec(COPY_SOURCE);
+    });
+  }
+
+  endBulk(): void {
+    this.#stopOnFailure(() => {
+      this.#opened.database.exec('COMMIT; DETACH source');
+      this.#opened.tuneFor('commits');
+      this.#isBulk = false;
+    });
   }
 
   /** `keys` alternates kinds and ids. Returns a row or undefined for each pair. */
@@ -110,7 +129,7 @@ export class SqliteDatabase {
    * operator's concurrent read only delays the checkpoint.
    */
   checkpointWhenDue(): void {
-    if (this.#failure !== undefined || !this.#opened.isWalFull()) return;
+    if (this.#failure !== undefined || this.#isBulk || !this.#opened.isWalFull()) return;
     this.#opened.database.exec('PRAGMA wal_checkpoint(PASSIVE)');
   }
 
@@ -125,6 +144,17 @@ export class SqliteDatabase {
   close(): void {
     this.#failure = 'closed';
     this.#opened.release();
+  }
+
+  #stopOnFailure(write: () => void): void {
+    this.#requireHealthy();
+    try {
+      write();
+    } catch (error) {
+      this.#failure = String(error);
+      rollBack(this.#opened.database);
+      throw error;
+    }
   }
 
   #write({ rows, terms, stale, outdated, forget, put, drop }: PackedBatch): void {

@@ -40,6 +40,8 @@ export interface OpenDatabase {
   requireInPlace(): void;
   /** Whether the WAL has grown enough for a checkpoint. */
   isWalFull(): boolean;
+  /** Chooses the journal and the size of the cache. Call it outside a transaction. */
+  tuneFor(use: 'commits' | 'bulk'): void;
   /** Releases the file so that another process can open it. */
   release(): void;
 }
@@ -48,6 +50,8 @@ const DEFAULT_BUSY_MS = 5_000;
 // New ids are random, so few pages below the top index levels are read twice. 8 MiB performs as
 // well as 32, and the kernel caches the rest.
 const CACHE_KIB = 8_192;
+/** Holds the indexes of 100,000 certificates, which a copy fills in random order. */
+const BULK_CACHE_KIB = 65_536;
 // Large enough that a page touched by many commits is copied only once. The first commit after a
 // complete checkpoint truncates the WAL to this size, so a larger file always needs a checkpoint.
 const WAL_BYTES = 16_777_216;
@@ -85,10 +89,18 @@ export function openDatabase(file: string, options: SqliteOptions = {}): OpenDat
     throw explainSqlite(path, error);
   }
   const opened = database;
+  const inodes = new Map([path, `${path}-wal`].map((file) => [file, inodeOf(file)]));
   return {
     database: opened,
     info: { driver: driver.name, version, skipped: driver.skipped },
-    requireInPlace: watchFileIdentity(path),
+    requireInPlace: () => requireInodes(inodes),
+    tuneFor: (use) => {
+      if (use === 'bulk') configureBulk(opened);
+      else configure(opened, options);
+      // SQLite creates a new WAL at the first read.
+      versionOf(opened);
+      inodes.set(`${path}-wal`, inodeOf(`${path}-wal`));
+    },
     isWalFull: () => (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) > WAL_BYTES,
     release: () => {
       opened.close();
@@ -160,16 +172,14 @@ function absent(file: string): string {
 }
 
 /** Detects a deleted file, which would keep accepting commits and lose them all at exit. */
-function watchFileIdentity(path: string): () => void {
-  const opened = [path, `${path}-wal`].map((file) => ({ file, inode: inodeOf(file) }));
-  return () => {
-    const lost = opened.find(({ file, inode }) => inodeOf(file) !== inode);
-    if (lost === undefined) return;
-    throw new StoreError('failed', `${lost.file} was deleted or replaced while it was in use`);
-  };
+function requireInodes(inodes: ReadonlyMap<string, number | undefined>): void {
+  for (const [file, inode] of inodes) {
+    if (inodeOf(file) === inode) continue;
+    throw new StoreError('failed', `${file} was deleted or replaced while it was in use`);
+  }
 }
 
-function inodeOf(file: string): number | undefined {
+export function inodeOf(file: string): number | undefined {
   return statSync(file, { throwIfNoEntry: false })?.ino;
 }
 
@@ -252,7 +262,18 @@ function configure(database: SqliteConnection, { maxPages }: SqliteOptions): voi
   if (maxPages !== undefined) database.exec(`PRAGMA max_page_count = ${Math.trunc(maxPages)}`);
 }
 
-function versionOf(database: SqliteConnection): number {
+/** A rollback journal holds no new pages. A WAL would hold them all, and double the disk space. */
+function configureBulk(database: SqliteConnection): void {
+  database.exec(`PRAGMA cache_size = -${BULK_CACHE_KIB}`);
+  try {
+    database.exec('PRAGMA journal_mode = DELETE');
+  } catch (error) {
+    // The WAL stays while another program has the database open.
+    if (!/locked/.test(String(error))) throw error;
+  }
+}
+
+export function versionOf(database: SqliteConnection): number {
   const exists = database
     .prepare("SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'migrations'")
     .get();

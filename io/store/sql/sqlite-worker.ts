@@ -14,7 +14,7 @@ export interface WorkerStart {
   readonly options: SqliteOptions;
 }
 
-type Method = 'commit' | 'load' | 'read' | 'meta' | 'check' | 'vacuum' | 'close';
+type Method = Exclude<keyof SqliteDatabase, 'info'>;
 
 /** A method of the database, followed by its arguments. */
 export type Request = { [M in Method]: readonly [M, ...Parameters<SqliteDatabase[M]>] }[Method];

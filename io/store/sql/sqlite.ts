@@ -101,6 +101,14 @@ class SqliteStore extends BaseStore implements Store {
     await this.#request(['vacuum']);
   }
 
+  async beginBulk(file?: string): Promise<void> {
+    await this.#request(['beginBulk', file]);
+  }
+
+  async endBulk(): Promise<void> {
+    await this.#request(['endBulk']);
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#end();
     return this.#closing;

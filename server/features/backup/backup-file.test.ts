@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { explanationText } from '../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../core/modules.ts';
-import { copyAll } from '../../../io/store/copy.ts';
+import { copyRecords } from '../../../io/store/copy.ts';
 import { copySqlite, readBackup, writeBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
@@ -141,7 +141,7 @@ test('an interrupted restore is finished or refused, and no node starts on it', 
     await readBackup(path('b'), async (source) => {
       const store = await openStore(SCHEMA, database, { mustExist: false });
       const broken = { ...source, kindAfter: () => Promise.reject(new Error('broken off')) };
-      await copyAll(broken, store).catch(() => {});
+      await copyRecords(SCHEMA, broken, store).catch(() => {});
       await store.close();
     });
     const started = await awaitStore(SCHEMA, database, SILENT_LOG).then(

@@ -8,7 +8,7 @@ import { parseDatabaseUrl } from '../../../io/address.ts';
 import { createNodeFile, type FormerPermissions } from '../../../io/files/ownership.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { Progress } from '../../../io/progress.ts';
-import { COUNT_RECORDS, copyAll, UNFINISHED } from '../../../io/store/copy.ts';
+import { COUNT_RECORDS, copyRecords, finishCopy, UNFINISHED } from '../../../io/store/copy.ts';
 import { openSqlite } from '../../../io/store/sql/sqlite.ts';
 import { type Backup, copySqlite, writeBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import { isLocked } from '../../../io/store/sql/sqlite-open.ts';
@@ -34,7 +34,8 @@ export async function backUp(
     const copy = await openSqlite(SCHEMA, unfinished);
     try {
       const total = progress && Number((await source.query(COUNT_RECORDS, []))[0]?.[0]);
-      await copyAll(source, copy, (records) => progress?.(records, total!));
+      await copyRecords(SCHEMA, source, copy, (records) => progress?.(records, total!));
+      await finishCopy(source, copy);
     } finally {
       await Promise.all([source.end(), copy.close()]);
     }

@@ -4,7 +4,14 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
-import { backupFingerprint, copyAll, PAGE_RECORDS, UNFINISHED } from '../../../io/store/copy.ts';
+import { SCHEMA } from '../../../core/modules.ts';
+import {
+  backupFingerprint,
+  copyRecords,
+  finishCopy,
+  PAGE_RECORDS,
+  UNFINISHED,
+} from '../../../io/store/copy.ts';
 import { matchesChecksum } from '../../../io/store/sql/backup-checksum.ts';
 import { readBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import {
@@ -46,9 +53,12 @@ onEveryDatabase('large backups', (test) => {
       const mark = await backupFingerprint(backup);
       const { store } = await emptyStore(config, mark, false, () => undefined);
       try {
-        const restore = (step: Step) => {
+        const restore = async (step: Step) => {
           const source = { ...backup, ...withSteps(backup, ['select'], step) };
-          return copyAll(source, { ...store, ...withSteps(store, ['commit'], step) });
+          const target = { ...store, ...withSteps(store, ['commit'], step) };
+          const copied = await copyRecords(SCHEMA, source, target);
+          await finishCopy(source, target);
+          return copied;
         };
         const count = await failEachStep('a restore', restore, async () => {
           const isEmpty = (await store.select({ kind: 'kind0', limit: 1 })).length === 0;

@@ -16,6 +16,7 @@ import {
   withPrefix,
 } from '../../../core/lib/explanation.ts';
 import { pluralize } from '../../../core/lib/time.ts';
+import { SCHEMA } from '../../../core/modules.ts';
 import type { NewFile } from '../../../io/files/durable-files.ts';
 import {
   createNodeDirectory,
@@ -27,7 +28,7 @@ import { makeDurable } from '../../../io/files/sync.ts';
 import { describeError, OperatorError } from '../../../io/operator-error.ts';
 import { formatSecond, truncateList } from '../../../io/printable.ts';
 import type { Progress } from '../../../io/progress.ts';
-import { backupFingerprint, copyAll } from '../../../io/store/copy.ts';
+import { backupFingerprint, copyRecords, finishCopy } from '../../../io/store/copy.ts';
 import { readBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import { StoreError } from '../../../io/store/store.ts';
 import {
@@ -312,8 +313,11 @@ async function writeNode(
   try {
     files.push(...writeFiles(config, missing, former));
     if (target.isNew) files.push(writeConfig(config, target, saved, former));
-    const records = await copyAll(backup, store, (copied) => progress(copied, plan.records));
+    const records = await copyRecords(SCHEMA, backup, store, (copied) =>
+      progress(copied, plan.records),
+    );
     if (plan.source.saved) await expectJournal(store, plan.source.saved);
+    await finishCopy(backup, store);
     return { database: config.database, records, files, before };
   } finally {
     await store.close();
