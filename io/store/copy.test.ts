@@ -133,22 +133,31 @@ testEachDriver('the terms of a backup in an older format are derived', async (ta
   assertWhole(target.file);
 });
 
-testEachDriver('the columns and terms of a backup without a checksum are derived', async (target) => {
-  const backup = newFile();
-  await copySqlite(await backupWith("UPDATE records SET owner = '?'; DELETE FROM search_terms"), backup);
-  await target.restore(backup);
-  assertWhole(target.file);
-});
+testEachDriver(
+  'the columns and terms of a backup without a checksum are derived',
+  async (target) => {
+    const backup = newFile();
+    await copySqlite(
+      await backupWith("UPDATE records SET owner = '?'; DELETE FROM search_terms"),
+      backup,
+    );
+    await target.restore(backup);
+    assertWhole(target.file);
+  },
+);
 
-testEachDriver('a backup that is replaced after its verification is still restored', async (target) => {
-  const [verified, next] = [await backupWith(), await backupWith('DELETE FROM records')];
-  await readBackup(verified, (backup) => {
-    renameSync(next, verified);
-    return copy(backup, target.store);
-  });
-  await target.store.close();
-  assertWhole(target.file);
-});
+testEachDriver(
+  'a backup that is replaced after its verification is still restored',
+  async (target) => {
+    const [verified, next] = [await backupWith(), await backupWith('DELETE FROM records')];
+    await readBackup(verified, (backup) => {
+      renameSync(next, verified);
+      return copy(backup, target.store);
+    });
+    await target.store.close();
+    assertWhole(target.file);
+  },
+);
 
 testEachDriver('a copy succeeds while an operator has the database open', async (target) => {
   const operator = connectSqlite(target.file, 0, [target.driver]);

@@ -4,7 +4,6 @@
 
 import { hash } from 'node:crypto';
 import type { Selection } from '../../core/crdt/columns.ts';
-import type { StoredRecord } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { recordToRow } from './changes.ts';
 import { type FoundRow, rowToRecord } from './row.ts';
@@ -33,7 +32,7 @@ export async function backupFingerprint(source: Source): Promise<string> {
 /** Small enough that a page of the largest records fits in memory. */
 export const PAGE_RECORDS = 500;
 
-/** Returns their number. The target stays unfinished until `finishCopy`. */
+/** Returns the number of records copied. The target stays unfinished until `finishCopy`. */
 export async function copyRecords(
   schema: Schema,
   source: Source,
@@ -43,15 +42,31 @@ export async function copyRecords(
   const mark = await backupFingerprint(source);
   await target.commit({ records: [], forget: [], meta: new Map([[UNFINISHED, mark]]) });
   const file = target.beginBulk && source.copyableFile?.();
-  // While SQLite copies the rows in its own thread, this one checks them as a commit would.
-  const write = async (records: readonly StoredRecord[]): Promise<void> => {
-    if (file === undefined) return target.commit({ records, forget: [], meta: new Map() });
-    for (const record of records) recordToRow(schema, record);
-  };
-  const [, count] = await Promise.all([
-    target.beginBulk?.(file),
-    writePages(source, write, onCopied),
-  ]);
+  let written = target.beginBulk?.(file);
+  // A write is awaited only once the next page is ready, so it may fail before that.
+  written?.catch(() => {});
+  let count = 0;
+  let kind = await source.kindAfter('');
+  while (kind !== undefined) {
+    let page = await source.select({ kind, limit: PAGE_RECORDS });
+    while (page.length > 0) {
+      const records = page.map((row) => rowToRecord(...row));
+      if (file === undefined) {
+        const previous = written;
+        written = target.commit({ records, forget: [], meta: new Map() });
+        written.catch(() => {});
+        await previous;
+      } else {
+        // While SQLite copies the file in its own thread, this one checks it as a commit would.
+        for (const record of records) recordToRow(schema, record);
+      }
+      count += page.length;
+      onCopied?.(count);
+      page = await source.select({ kind, limit: PAGE_RECORDS, afterId: page.at(-1)![1] });
+    }
+    kind = await source.kindAfter(kind);
+  }
+  await written;
   await target.endBulk?.();
   return count;
 }
@@ -61,31 +76,4 @@ export async function finishCopy(source: Source, target: Store): Promise<void> {
   // The copy of an unfinished source stays unfinished.
   const meta = new Map<string, string | null>([[UNFINISHED, null], ...(await source.meta())]);
   await target.commit({ records: [], forget: [], meta });
-}
-
-/** Prepares each page while the previous one is being written. */
-async function writePages(
-  source: Source,
-  write: (records: readonly StoredRecord[]) => Promise<void>,
-  onCopied?: (records: number) => void,
-): Promise<number> {
-  let count = 0;
-  let written: Promise<void> | undefined;
-  let kind = await source.kindAfter('');
-  while (kind !== undefined) {
-    let page = await source.select({ kind, limit: PAGE_RECORDS });
-    while (page.length > 0) {
-      const previous = written;
-      written = write(page.map((row) => rowToRecord(...row)));
-      // It is awaited only after the next page has been read.
-      written.catch(() => {});
-      await previous;
-      count += page.length;
-      onCopied?.(count);
-      page = await source.select({ kind, limit: PAGE_RECORDS, afterId: page.at(-1)![1] });
-    }
-    kind = await source.kindAfter(kind);
-  }
-  await written;
-  return count;
 }

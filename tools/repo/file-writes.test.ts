@@ -33,7 +33,7 @@ const WRITERS: Readonly<Record<string, string>> = {
   'server/features/cluster/node-secret.ts': 'renameSync',
   'server/features/journal/journal.ts': '.remove',
   // Commands.
-  'io/store/sql/backup-checksum.ts': 'appendFileSync',
+  'io/store/sql/backup-checksum.ts': 'appendFileSync open',
   'io/store/sql/sqlite-backup.ts': 'openSync renameSync rmSync',
   'server/cli/config-file.ts': 'writeFileSync',
   'server/cli/new-file.ts': 'createWriteStream openSync renameSync rmSync',

@@ -4,6 +4,7 @@
 
 import { createHash } from 'node:crypto';
 import { appendFileSync, createReadStream, statSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 
 /** Every SQLite page size is a multiple of this. */
@@ -27,7 +28,14 @@ export async function matchesChecksum(file: string): Promise<boolean> {
 
 async function checksumLine(file: string, length: number): Promise<string> {
   const digest = createHash('sha256');
-  const chunks = createReadStream(file, { end: length - 1, highWaterMark: 1 << 20 });
-  for await (const chunk of chunks) digest.update(chunk);
+  // A stream would allocate a buffer for each read, which can take longer than the hashing.
+  const buffer = Buffer.allocUnsafe(1 << 20);
+  await using handle = await open(file, 'r');
+  for (let at = 0; at < length;) {
+    const { bytesRead } = await handle.read(buffer, 0, Math.min(buffer.length, length - at));
+    if (bytesRead === 0) throw new Error(`${file} was truncated while it was being read`);
+    digest.update(buffer.subarray(0, bytesRead));
+    at += bytesRead;
+  }
   return `\nakamu-backup sha256 ${digest.digest('hex')}\n`;
 }

@@ -5,16 +5,7 @@
 // Never here: which files are bundled (server/features/backup/node-files.ts).
 
 import { once } from 'node:events';
-import {
-  closeSync,
-  existsSync,
-  openSync,
-  readSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-} from 'node:fs';
+import { closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { errorMessage } from '../../../core/lib/errors.ts';
@@ -247,15 +238,13 @@ function backupIn(database: SqliteConnection, file: string): Backup {
   );
   const sealed = valueIn(database, 'sealed_files');
   const createdMs = valueIn(database, 'backup_info');
-  const path = realpathSync(file);
-  const inode = inodeOf(path);
+  const path = resolve(file);
+  const inode = inodeOf(file);
+  const isCopyable = hasChecksum(file) && versionOf(database) === NEWEST_VERSION;
   return {
     file,
     // The next backup may have replaced the file since it was verified.
-    copyableFile: () =>
-      inodeOf(path) === inode && hasChecksum(path) && versionOf(database) === NEWEST_VERSION
-        ? path
-        : undefined,
+    copyableFile: () => (isCopyable && inodeOf(path) === inode ? path : undefined),
     sealed: sealed === undefined ? undefined : Buffer.from(String(sealed), 'base64'),
     createdMs: createdMs === undefined ? undefined : Number(createdMs),
     hasChecksum: hasChecksum(file),

@@ -52,31 +52,34 @@ export class SqliteDatabase {
 
   /** Writes the batch atomically and durably. After a failure, every further call throws. */
   commit(batch: PackedBatch): void {
-    this.#stopOnFailure(() => {
+    this.#requireHealthy();
+    try {
       if (!this.#isBulk) this.#statement('BEGIN IMMEDIATE').run();
       this.#write(batch);
       if (!this.#isBulk) this.#statement('COMMIT').run();
       this.#opened.requireInPlace();
-    });
+    } catch (error) {
+      this.#failure = String(error);
+      rollBack(this.#opened.database);
+      throw error;
+    }
   }
 
   beginBulk(file?: string): void {
-    this.#stopOnFailure(() => {
-      this.#isBulk = true;
-      this.#opened.tuneFor('bulk');
-      // Without a file, an empty database gives `endBulk` something to detach.
-      this.#statement('ATTACH ? AS source').run(file ?? ':memory:');
-      this.#statement('BEGIN').run();
-      if (file !== undefined) this.#opened.database.exec(COPY_SOURCE);
-    });
+    this.#requireHealthy();
+    this.#opened.tuneFor('bulk');
+    // Without a file, an empty database gives `endBulk` something to detach.
+    this.#statement('ATTACH ? AS source').run(file ?? ':memory:');
+    this.#statement('BEGIN').run();
+    this.#isBulk = true;
+    if (file !== undefined) this.#opened.database.exec(COPY_SOURCE);
   }
 
   endBulk(): void {
-    this.#stopOnFailure(() => {
-      this.#opened.database.exec('COMMIT; DETACH source');
-      this.#opened.tuneFor('commits');
-      this.#isBulk = false;
-    });
+    this.#requireHealthy();
+    this.#opened.database.exec('COMMIT; DETACH source');
+    this.#isBulk = false;
+    this.#opened.tuneFor('commits');
   }
 
   /** `keys` alternates kinds and ids. Returns a row or undefined for each pair. */
@@ -144,17 +147,6 @@ export class SqliteDatabase {
   close(): void {
     this.#failure = 'closed';
     this.#opened.release();
-  }
-
-  #stopOnFailure(write: () => void): void {
-    this.#requireHealthy();
-    try {
-      write();
-    } catch (error) {
-      this.#failure = String(error);
-      rollBack(this.#opened.database);
-      throw error;
-    }
   }
 
   #write({ rows, terms, stale, outdated, forget, put, drop }: PackedBatch): void {

@@ -15,6 +15,7 @@ import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
+import { STAMP } from '../../node/journal/lines.ts';
 import { awaitStore, openStore } from '../../node/store.ts';
 import { loadConfig, readConfig } from '../../testing/config.ts';
 import { thisSystem } from '../installation/systemd/system.ts';
@@ -160,6 +161,32 @@ test('an interrupted restore is finished or refused, and no node starts on it', 
     assert.is(again.code, 0, again.err);
     assert.match(again.err, 'the backup was made');
     await (await awaitStore(SCHEMA, database, SILENT_LOG)).close();
+  }));
+
+test('a restore shows its progress on a terminal', () =>
+  withNode(async ({ path, akamu }) => {
+    await akamu('backup', path('b'));
+    const args = ['restore', path('b'), '--force', '--config', path('akamu.toml')];
+    assert.match((await runCommand(args, { canRedraw: true })).err, 'restoring: 100%');
+  }));
+
+test('a restore is unfinished until it has noted which journal to expect', () =>
+  withNode(async ({ path, akamu, database }) => {
+    const stamp = sampleRecord(STAMP, '1', 0, { journal: 'j', boot: 'b', count: 1, atMs: 1 });
+    const store = await openStore(SCHEMA, database, { mustExist: true });
+    await store.commit(batchOf([stamp]));
+    await store.close();
+    await akamu('backup', path('b'));
+    const file = connectSqlite(path('akamu.db'));
+    file.exec(`DELETE FROM records; DELETE FROM meta;
+      CREATE TRIGGER fail BEFORE UPDATE ON records BEGIN SELECT RAISE(ABORT, 'no stamp'); END`);
+    file.close();
+    assert.match((await akamu('restore', path('b'))).err, 'no stamp');
+    const started = await awaitStore(SCHEMA, database, SILENT_LOG).then(
+      (opened) => opened.close(),
+      String,
+    );
+    assert.match(String(started), 'akamu restore was interrupted');
   }));
 
 test('a forced restore that cannot work is refused before its plan, and a dry run says so', () =>

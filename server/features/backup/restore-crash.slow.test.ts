@@ -68,7 +68,9 @@ function defineTests(): void {
   const [original, backup] = [join(tempDir(), 'akamu.db'), join(tempDir(), 'backup')];
   test.before(async () => {
     const fields = { text: 'x'.repeat(RECORD_BYTES) };
-    const records = Array.from({ length: RECORDS }, (_, at) => sampleRecord('k', `${at}`, at, fields));
+    const records = Array.from({ length: RECORDS }, (_, at) =>
+      sampleRecord('k', `${at}`, at, fields),
+    );
     const store = await openSqlite(SCHEMA, original);
     await store.commit(batchOf(records, [], [['node', 'n']]));
     await store.close();
