@@ -10,6 +10,7 @@ import { LIMITS } from '../../core/lib/limits.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CONTRACT } from '../check/contract.ts';
+import { Downloads } from '../check/downloads.ts';
 import { nodeFinding, recordFinding, recordText } from '../check/explanation.ts';
 import { type Syncs, syncsOf } from '../check/syncs.ts';
 import { type Overlay, overlayOn } from '../check/writes.ts';
@@ -47,6 +48,7 @@ interface Unsent {
 interface Process extends Overlay {
   readonly startUs: number;
   readonly syncs: Syncs;
+  readonly downloads: Downloads;
   readonly open: Map<number, Request>;
   readonly unsent: Map<number, Unsent>;
 }
@@ -97,7 +99,12 @@ export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checke
       }
       disturb(seen.kind === 'fault' ? Math.max(seen.atUs, endUs(seen.decision)) : seen.atUs);
       if (seen.kind === 'start') {
-        const empty = { syncs: syncsOf(seen), open: new Map(), unsent: new Map() };
+        const empty = {
+          syncs: syncsOf(seen),
+          downloads: new Downloads(),
+          open: new Map(),
+          unsent: new Map(),
+        };
         processes[seen.node] = { ...empty, ...overlayOn(seen.disk), startUs: seen.atUs };
       }
       return undefined;
@@ -114,6 +121,7 @@ function follow(
   const { syncs, open } = server;
   const { node, input, atUs } = step;
   const { monoMs } = step.now;
+  server.downloads.see(step);
   if (input.kind === 'request' || input.kind === 'command')
     open.set(input.request, { input, arrived: { atUs, monoMs, step: syncs.now } });
   if (input.kind === 'abandon') open.delete(input.request);
@@ -142,22 +150,27 @@ function follow(
   return finding;
 }
 
-/** A node stops waiting for a second disk. That takes a timeout, overload, or no peer to wait for. */
+/** A node stops waiting for a second disk. That takes a timeout, overload, or no peer that could confirm. */
 function giveUp(
-  { unsent, syncs }: Process,
+  { unsent, syncs, downloads }: Process,
   request: number,
-  { node, now }: Observed<'step'>,
+  step: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
   const answer = unsent.get(request);
   if (answer === undefined) return undefined;
   answer.mayBeOnOneDisk = true;
-  const waitedMs = now.monoMs - answer.monoMs;
+  const waitedMs = step.now.monoMs - answer.monoMs;
   if (waitedMs >= LIMITS.acknowledgeMs || unsent.size > LIMITS.parkedInputs) return undefined;
-  const link = syncs.links.find(({ isSteady, peer }) => isSteady && !isDisplaced(peer, world));
+  const isStrict = durabilityOf(world.options) === 'strict';
+  const link = syncs.links.find((each) => {
+    if (!each.isSteady || isDisplaced(each.peer, world)) return false;
+    const isTooSlow = !isStrict && downloads.isTooSlow(each, step, syncs.now, world);
+    return !world.excused('slow-download', isTooSlow);
+  });
   if (link === undefined || isForged(world)) return undefined;
   const what = `stops waiting after ${waitedMs} ms, although ${link.peer} responds`;
-  return nodeFinding(world, CONTRACT.acknowledgements, node, what);
+  return nodeFinding(world, CONTRACT.acknowledgements, step.node, what);
 }
 
 function send(

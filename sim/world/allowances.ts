@@ -25,6 +25,7 @@ export const ALLOWANCES = [
   'pruned',
   'purged',
   'renewal-pending',
+  'slow-download',
   'stale-crl',
   'stalled-log',
   'swept',

@@ -7,10 +7,10 @@
 // Never here: which answers wait (the modules), or holding them back (core/runtime/executor.ts).
 
 import { type Dot, nodeOf } from '../../crdt/record.ts';
-import { covers, EMPTY_VECTOR } from '../../crdt/version-vector.ts';
+import { covers, EMPTY_VECTOR, hasUnseenWrites } from '../../crdt/version-vector.ts';
 import { assert } from '../../lib/assert.ts';
 import { LIMITS } from '../../lib/limits.ts';
-import type { AckOutcome, Durability, Stored } from '../contract.ts';
+import type { AckOutcome, Durability, Progress, Stored, Synced } from '../contract.ts';
 import type { Effects } from '../effects.ts';
 import type { Peers } from '../links/peers.ts';
 import type { Rounds } from '../links/rounds.ts';
@@ -21,6 +21,13 @@ interface Waiting {
   readonly sinceMonoMs: number;
 }
 
+/** The deltas that a peer is fetching from us, as of the last one. */
+interface Transfer extends Progress {
+  readonly monoMs: number;
+  /** When it would end at the pace of that delta, and at the pace of the one before. */
+  readonly endsMonoMs: readonly [number, number];
+}
+
 export class Acknowledgements {
   readonly #durability: Durability;
   readonly #membership: MembershipView;
@@ -28,6 +35,7 @@ export class Acknowledgements {
   readonly #peers: Peers;
   /** By peer, what it was last known to have on disk. */
   readonly #stored = new Map<string, Stored>();
+  readonly #transfers = new Map<string, Transfer>();
   /** By request, oldest first. */
   readonly #waiting = new Map<number, Waiting>();
   /** The peer whose response confirmed a write last. It gets the next push. */
@@ -109,9 +117,12 @@ export class Acknowledgements {
   }
 
   /** Notes a message from a peer, and releases the answers that it confirms. */
-  noteContact(peer: string, endsSync: boolean, stored: Stored | undefined, out: Effects): void {
+  noteSync({ peer, endsSync, result }: Synced, monoMs: number, out: Effects): void {
+    const { stored, progress } = result;
     if (endsSync && peer === this.#pushingTo) this.#pushingTo = undefined;
-    if (stored === undefined || !this.#membership.members.has(peer)) return;
+    if (!this.#membership.members.has(peer)) return;
+    if (progress !== undefined) this.#noteProgress(peer, progress, monoMs);
+    if (stored === undefined) return;
     // Replaced and not joined, because the peer may have been restored from a backup.
     const vector = stored.vector ?? this.#stored.get(peer)?.vector;
     this.#stored.set(peer, { vector, last: stored.last });
@@ -126,13 +137,15 @@ export class Acknowledgements {
   flush(monoMs: number, out: Effects): void {
     if (this.#waiting.size === 0) return;
     const reachable = this.#reachable;
+    const able = reachable.filter((peer) => this.isStrict || !this.#isDownloading(peer, monoMs));
     for (const [request, { sinceMonoMs }] of this.#waiting) {
       if (reachable.length === 0) this.#giveUp(request, 'no peer is reachable', monoMs, out);
+      else if (able.length === 0) this.#giveUp(request, 'peers are still downloading', monoMs, out);
       else if (monoMs >= sinceMonoMs + LIMITS.acknowledgeMs)
         this.#giveUp(request, 'no peer confirmed the write in time', monoMs, out);
       else {
         if (monoMs >= this.#retryMonoMs(sinceMonoMs)) this.#pushToAll(reachable, monoMs, out);
-        else this.#pushToOne(reachable, monoMs, out);
+        else this.#pushToOne(able, monoMs, out);
         break;
       }
     }
@@ -141,8 +154,28 @@ export class Acknowledgements {
 
   /** Forgets nodes that are no longer members. */
   prune(): void {
-    for (const peer of this.#stored.keys())
-      if (!this.#membership.members.has(peer)) this.#stored.delete(peer);
+    for (const known of [this.#stored, this.#transfers])
+      for (const peer of known.keys()) if (!this.#membership.members.has(peer)) known.delete(peer);
+  }
+
+  #noteProgress(peer: string, { sent, left }: Progress, monoMs: number): void {
+    const last = this.#transfers.get(peer);
+    // A first or repeated delta shows no pace, nor does one that follows the end of a transfer.
+    const hasAdvanced = last !== undefined && last.left > 0 && sent > last.sent;
+    const paceMs = hasAdvanced ? (monoMs - last.monoMs) / (sent - last.sent) : 0;
+    const endsMonoMs = [monoMs + left * paceMs, last?.endsMonoMs[0] ?? monoMs] as const;
+    this.#transfers.set(peer, { sent, left, monoMs, endsMonoMs });
+  }
+
+  /**
+   * Whether a peer is new and will not finish its download in time. It confirms no write before that.
+   * Both estimates must agree, because a pause or a restart can make one delta slow.
+   */
+  #isDownloading(peer: string, monoMs: number): boolean {
+    const { seen = EMPTY_VECTOR } = this.#rounds.links.to(peer);
+    if (hasUnseenWrites(this.#membership.self.node, seen, EMPTY_VECTOR)) return false;
+    const ends = this.#transfers.get(peer)?.endsMonoMs;
+    return ends !== undefined && Math.min(...ends) > monoMs + LIMITS.acknowledgeMs;
   }
 
   #retryMonoMs(sinceMonoMs: number): number {
