@@ -72,15 +72,16 @@ test('a toggle is off unless its flag is given', () => {
   assert.is(optionsOf('cluster --sticky').withSticky, true);
 });
 
-test('join defaults to a million records and four clients', () => {
+test('join defaults to 300,000 records and four clients', () => {
   assert.equal(optionsOf('join'), {
     command: 'join',
     nodes: 1,
-    records: 1_000_000,
+    records: 300_000,
     clients: 4,
     seconds: 5,
     databaseUrl: undefined,
     maxSeconds: 1800,
+    before: undefined,
     asJson: false,
     directory: undefined,
   });

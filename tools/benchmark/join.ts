@@ -6,10 +6,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fillDatabase } from '../database/fill.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
-import { createNode } from '../load/akamu.ts';
+import { createNode, programIn } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { openClients, runFlows } from '../load/load.ts';
-import type { AkamuProcess } from '../rig/akamu-process.ts';
+import { type AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
 import { statusOf, untilEqual } from '../rig/cluster-status.ts';
 import { Link } from '../rig/link.ts';
 import {
@@ -22,28 +22,38 @@ import {
 } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { Benchmark } from './benchmark.ts';
-import { type JoinResult, renderJoin } from './join-report.ts';
-import { DIRECTORY, databaseServer, integer, type Values } from './options.ts';
+import { type JoinResult, type JoinResults, renderJoin } from './join-report.ts';
+import { BEFORE, DIRECTORY, databaseServer, integer, type Values } from './options.ts';
 
 const OPTIONS = {
   nodes: integer('nodes', 1, [1, 8], 'nodes in the cluster before the join'),
-  records: integer('records', 1_000_000, [1_000, 100_000_000], 'records on each of those nodes'),
+  records: integer('records', 300_000, [1_000, 100_000_000], 'records on each of those nodes'),
   clients: integer('clients', 4, [1, 256], 'clients of the first node, with an account each'),
   seconds: integer('seconds', 5, [1, 600], 'length of the baseline load, before the join'),
   databaseUrl: databaseServer("the new node's database, which must be empty"),
   maxSeconds: integer('max-seconds', 1800, [10, 86_400], 'time limit for the join'),
+  before: BEFORE,
   directory: DIRECTORY,
 };
 
 type JoinOptions = Values<typeof OPTIONS>;
 
-export const joinBenchmark: Benchmark<typeof OPTIONS, JoinResult> = {
+export const joinBenchmark: Benchmark<typeof OPTIONS, JoinResults> = {
   name: 'join',
   summary: 'an empty node joins a cluster with a large database, while clients get certificates',
   options: OPTIONS,
-  run: runJoin,
+  check({ before, databaseUrl }) {
+    if (before !== undefined && databaseUrl !== undefined)
+      throw new Error('--before needs --database sqlite');
+  },
+  async run(options, print) {
+    const result = await runJoin(ENTRY_POINT, options, print);
+    if (options.before === undefined) return [result];
+    print('measuring the other build');
+    return [result, await runJoin(programIn(options.before), options, print)];
+  },
   render: renderJoin,
-  hasFailed: ({ failures }) => failures.length > 0,
+  hasFailed: (results) => results.some(({ failures }) => failures.length > 0),
 };
 
 const POLL_MS = 50;
@@ -53,12 +63,17 @@ const READY_MS = 600_000;
 const NEARLY = 2_000;
 const SEED = 1;
 
-async function runJoin(options: JoinOptions, print: (line: string) => void): Promise<JoinResult> {
+async function runJoin(
+  program: string,
+  options: JoinOptions,
+  print: (line: string) => void,
+): Promise<JoinResult> {
   const testbed = await openTestbed(options.directory);
-  const first = await createNode(testbed, 'first');
-  const joiner = await createNode(testbed, 'joiner', { databaseUrl: options.databaseUrl });
+  const first = await createNode(testbed, 'first', { program });
+  const joiner = await createNode(testbed, 'joiner', { program, databaseUrl: options.databaseUrl });
   const others: AkamuProcess[] = [];
-  for (let at = 2; at <= options.nodes; at++) others.push(await createNode(testbed, `node${at}`));
+  for (let at = 2; at <= options.nodes; at++)
+    others.push(await createNode(testbed, `node${at}`, { program }));
   const nodes = [first, ...others, joiner];
   // All traffic between the nodes goes through links, which count its bytes.
   const links: Link[] = [];
@@ -116,8 +131,8 @@ async function measureJoin(
   const clients = await openClients(load, first.directoryUrl, known);
   try {
     await runFlows(clients, pool, { seconds });
-    const before = await runFlows(clients, pool, { seconds });
-    print(`without a join: ${(before.latenciesMs.length / seconds).toFixed(0)} certificates/s`);
+    const baseline = await runFlows(clients, pool, { seconds });
+    print(`without a join: ${(baseline.latenciesMs.length / seconds).toFixed(0)} certificates/s`);
     resetPeakResident(first.pid);
     const beforeBytes = residentBytesOf(first.pid);
     const cpuBefore = cpuMsOf(first.pid);
@@ -157,9 +172,9 @@ async function measureJoin(
       },
       clientCpuMs,
       othersCpuMs,
-      before,
+      baseline,
       during,
-      failures: [...before.failures, ...during.failures],
+      failures: [...baseline.failures, ...during.failures],
     };
   } finally {
     for (const client of clients) client.close();
