@@ -9,7 +9,7 @@ import { digestAfter } from './digest-state.ts';
 import { manifestAfter } from './manifest.ts';
 import type { Dot, Origin, StoredRecord } from './record.ts';
 import { type ReplicaState, type ReplicaUpdate, vectorOf } from './replica.ts';
-import { entriesAhead, withDot } from './version-vector.ts';
+import { dotText, entriesAhead } from './version-vector.ts';
 import type { View } from './view.ts';
 
 /**
@@ -44,7 +44,7 @@ export function adoptOrphans(
   const manifest = manifestAfter(state, put);
   // Peers may still have a tombstone under its old dot after we purge it. It must not come back.
   const tombstones = found.flat().filter((record) => state.schema.isTombstone(record));
-  const adopted = tombstones.reduce((dots, { dot }) => withDot(dots, dot), state.adopted);
+  const adopted = new Set([...state.adopted, ...tombstones.map(({ dot }) => dotText(dot))]);
   const settled = { ...state, ...counted, seq, ahead: remaining, adopted, manifest, generation };
   return { state: settled, put, remove: [] };
 }

@@ -228,11 +228,12 @@ function nodeText(replica: ReplicaState, records: ReadonlyMap<string, StoredReco
     return [record.kind, record.id, record.dot.origin, record.dot.seq, record.fields];
   });
   const pulls = [...replica.pulls].sort(([a], [b]) => compareText(a, b)).map(plain);
-  const vectors = [seen, gcWatermark, ahead, replica.adopted, digest.sums].map(sortedEntries);
+  const vectors = [seen, gcWatermark, ahead, digest.sums].map(sortedEntries);
   return JSON.stringify([
     [origin, seq, digest.horizonDay, peerDay, boot, generation, chains],
     plain(replica.loaded),
     vectors,
+    [...replica.adopted].sort(),
     pulls,
     rows,
   ]);
