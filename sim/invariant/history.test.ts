@@ -8,8 +8,8 @@ import { findingOf } from '../testing/small-run.ts';
 import { historyChecker } from './history.ts';
 
 const GIVES_UP = /stops waiting after \d+ ms, although \S+ responds/;
-const JOIN = { joins: 1, clients: 4, pageRecords: 1 };
-const [FAST_US, SLOW_US] = [10_000, 100_000];
+const JOIN = { joins: 1, clients: 4, pageRecords: 2 };
+const [FAST_US, SLOW_US] = [10_000, 50_000];
 
 function findingAt(delayUs: number, defect?: Patch): string {
   const checker = () => historyChecker(() => []);

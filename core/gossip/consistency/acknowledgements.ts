@@ -160,9 +160,9 @@ export class Acknowledgements {
 
   #noteProgress(peer: string, { sent, left }: Progress, monoMs: number): void {
     const last = this.#transfers.get(peer);
-    // A first or repeated delta shows no pace, nor does one that follows the end of a transfer.
-    const hasAdvanced = last !== undefined && last.left > 0 && sent > last.sent;
-    const paceMs = hasAdvanced ? (monoMs - last.monoMs) / (sent - last.sent) : 0;
+    // While the peer does not gain on our writes, answers wait. Otherwise it might never catch up.
+    const isGaining = last !== undefined && sent > last.sent && left < last.left;
+    const paceMs = isGaining ? (monoMs - last.monoMs) / (sent - last.sent) : 0;
     const endsMonoMs = [monoMs + left * paceMs, last?.endsMonoMs[0] ?? monoMs] as const;
     this.#transfers.set(peer, { sent, left, monoMs, endsMonoMs });
   }
