@@ -165,7 +165,11 @@ const EMPTY_DISKS: Focus = {
     rebuilds: [0, 1, 1],
     damagesPerHour: [0, 90, 90],
     sketchWidth: [4096, 1],
-    pageRecords: [50, 3],
+    // Some downloads are too slow for answers to wait for them, and no other peer is there yet.
+    pageRecords: [3, 50],
+    delayUs: [2000, 20_000, 150_000],
+    archive: [0, 60, 60],
+    joins: [0, 2, 2],
   },
 };
 
