@@ -1,12 +1,15 @@
-// The CRL benchmark: how long clients wait while a server builds and sends a large CRL.
+// The CRL benchmark: how long clients wait while a server builds and sends a large CRL, and
+// the next one after one more revocation.
 // Invariant: everything is measured from outside a real server process with an SQLite database.
 
+import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readRevocationList } from '../chaos/revocation-list.ts';
 import { fillDatabase } from '../database/fill.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
 import { createNode, programIn } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
-import { openClients, runFlows } from '../load/load.ts';
+import { issueAt, openClients, runFlows } from '../load/load.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { Benchmark } from './benchmark.ts';
@@ -14,7 +17,7 @@ import { BEFORE, DIRECTORY, integer, integers, type Values } from './options.ts'
 import { figure, median, table } from './report.ts';
 
 const OPTIONS = {
-  entries: integers('entries', [1_000, 10_000, 100_000], [1, 1_000_000], 'revoked certificates'),
+  entries: integers('entries', [10_000, 100_000], [1, 1_000_000], 'revoked certificates'),
   rounds: integer('rounds', 3, [1, 100], 'rounds; medians are printed'),
   before: BEFORE,
   directory: DIRECTORY,
@@ -34,6 +37,8 @@ interface Round {
   readonly bytes: number;
   /** From the request to the last byte of the CRL. */
   readonly crlMs: number;
+  /** The same after one more revocation. */
+  readonly nextMs: number;
   /** The slowest request that needs no database: an upper bound on the longest event-loop stall. */
   readonly stallMs: number;
   /** The slowest complete order. */
@@ -44,6 +49,11 @@ export interface CrlResult {
   readonly options: CrlOptions;
   /** Medians over the rounds. */
   readonly rows: readonly (Round & { readonly entries: number; readonly build: string })[];
+}
+
+interface Fetched {
+  readonly der: Uint8Array;
+  readonly ms: number;
 }
 
 const WARMUP_FLOWS = 50;
@@ -97,6 +107,7 @@ async function measure(
   return {
     bytes: of('bytes'),
     crlMs: of('crlMs'),
+    nextMs: of('nextMs'),
     stallMs: of('stallMs'),
     issuanceMs: of('issuanceMs'),
   };
@@ -106,8 +117,30 @@ async function measureRound(testbed: Testbed, node: AkamuProcess, name: string):
   const load = { name, workers: 1, accounts: 1 };
   const clients = await openClients(load, node.directoryUrl, testbed.responder.keyAuthorizations);
   const pool = new CsrPool(name);
-  pool.fill(WARMUP_FLOWS + MAX_FLOWS);
+  pool.fill(WARMUP_FLOWS + 1 + 2 * MAX_FLOWS);
   await runFlows(clients, pool, { flows: WARMUP_FLOWS });
+  const { serialNumber } = new X509Certificate(await issueAt(testbed, node, pool.take()));
+  const first = await measureCrl(node, clients, pool);
+  const output = await node.command('revoke', serialNumber);
+  const next = await measureCrl(node, clients, pool);
+  for (const client of clients) client.close();
+  const [had, has] = [first, next].map(({ der }) => readRevocationList(der).entries.size);
+  if (has !== had! + 1) throw new Error(`the CRL went from ${had} to ${has} entries: ${output}`);
+  return {
+    bytes: first.der.length,
+    crlMs: first.ms,
+    nextMs: next.ms,
+    stallMs: Math.max(first.stallMs, next.stallMs),
+    issuanceMs: Math.max(first.issuanceMs, next.issuanceMs),
+  };
+}
+
+/** Fetches the CRL while clients order certificates. */
+async function measureCrl(
+  node: AkamuProcess,
+  clients: Parameters<typeof runFlows>[0],
+  pool: CsrPool,
+): Promise<Fetched & Pick<Round, 'stallMs' | 'issuanceMs'>> {
   await timedGet(node.directoryUrl);
   let isOver = false;
   const probe = async (): Promise<number> => {
@@ -125,18 +158,17 @@ async function measureRound(testbed: Testbed, node: AkamuProcess, name: string):
       isOver = true;
     }),
   ]);
-  for (const client of clients) client.close();
   if (run.failures.length > 0) throw new Error(run.failures[0]);
-  return { bytes: crl.bytes, crlMs: crl.ms, stallMs, issuanceMs: Math.max(...run.latenciesMs) };
+  return { ...crl, stallMs, issuanceMs: Math.max(...run.latenciesMs) };
 }
 
 /** Retries after 503, which is the response when a CRL takes more than ten seconds to build. */
-async function timedGet(url: string): Promise<{ readonly bytes: number; readonly ms: number }> {
+async function timedGet(url: string): Promise<Fetched> {
   const beganMs = performance.now();
   for (let attempt = 1; ; attempt++) {
     const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) });
-    const { byteLength } = await response.arrayBuffer();
-    if (response.ok) return { bytes: byteLength, ms: performance.now() - beganMs };
+    const der = await response.bytes();
+    if (response.ok) return { der, ms: performance.now() - beganMs };
     if (response.status !== 503 || attempt === MAX_ATTEMPTS) {
       throw new Error(`${url} returned ${response.status}`);
     }
@@ -144,9 +176,13 @@ async function timedGet(url: string): Promise<{ readonly bytes: number; readonly
 }
 
 function renderCrl({ rows }: CrlResult): string {
-  const titles = ['entries', 'build', 'KiB', 'CRL ms', 'longest stall ms', 'slowest order ms'];
-  const lines = rows.map(({ entries, build, bytes, crlMs, stallMs, issuanceMs }) => {
-    return [String(entries), build, ...[bytes / 1024, crlMs, stallMs, issuanceMs].map(figure)];
+  const titles = ['entries', 'build', 'KiB', 'first ms', 'next ms', 'max stall ms', 'max order ms'];
+  const lines = rows.map(({ entries, build, bytes, crlMs, nextMs, stallMs, issuanceMs }) => {
+    return [
+      String(entries),
+      build,
+      ...[bytes / 1024, crlMs, nextMs, stallMs, issuanceMs].map(figure),
+    ];
   });
   return `${table([titles, ...lines])}\n`;
 }

@@ -53,8 +53,10 @@ export class RevokedScan {
 export class CrlScan extends RevokedScan {
   /** Up to a page of serials that an older version revoked without blocking the compromised key. */
   readonly unnoted: string[] = [];
+  /** Entries that had expired by this time are left out. */
+  readonly expiresAfterMs: number;
   readonly #ids: readonly string[];
-  readonly #expiresAfterMs: number;
+  readonly #limit: number;
   readonly #listed = new Set<string>();
 
   constructor(
@@ -64,35 +66,40 @@ export class CrlScan extends RevokedScan {
     // RFC 5280 §3.3: an entry stays until it has appeared on a CRL issued after its expiry.
     const expiresAfterMs = Math.min(order.shownMs, order.thisUpdateMs - AFTER_EXPIRY_MS);
     super(expiresAfterMs, limit);
-    this.#expiresAfterMs = expiresAfterMs;
+    this.expiresAfterMs = expiresAfterMs;
+    this.#limit = limit;
     this.#ids = [order.ca, ...(order.aliases ?? [])];
   }
 
   /** Takes the result of `query`, returns its entries, and advances `query`. */
   take(page: readonly StoredRecord[]): readonly CrlEntry[] {
-    const { kind, limit } = this.query!;
     this.advance(page);
+    return page.flatMap((record) => this.entryOf(record) ?? []);
+  }
+
+  /** Takes each record once, and a certificate before the revoked serial with the same ID. */
+  entryOf(record: StoredRecord): CrlEntry | undefined {
+    const { kind, id: serial } = record;
+    if (this.#listed.has(serial) || expiryOf(record) <= this.expiresAfterMs) return undefined;
     if (kind === REVOKED_SERIAL.name) {
-      return page.flatMap((record) => {
-        const isDue = !this.#listed.has(record.id) && !hasExpired(record, this.#expiresAfterMs);
-        const revocation = isDue && revocationBy(this.#ids, record);
-        return revocation ? { serial: record.id, ...revocation } : [];
-      });
+      const revocation = revocationBy(this.#ids, record);
+      return revocation && { serial, ...revocation };
     }
-    const own = page.filter((certificate) => this.#ids.includes(certificateSpec(certificate).ca));
-    for (const { id } of own.filter(isUnnoted)) {
-      if (this.unnoted.length < limit) this.unnoted.push(id);
-    }
-    for (const { id } of own) this.#listed.add(id);
-    return own.map((certificate) => ({ serial: certificate.id, ...revocationOf(certificate) }));
+    if (!this.#ids.includes(certificateSpec(record).ca)) return undefined;
+    if (isUnnoted(record) && this.unnoted.length < this.#limit) this.unnoted.push(serial);
+    this.#listed.add(serial);
+    return { serial, ...revocationOf(record) };
   }
 }
 
-function hasExpired(serial: StoredRecord, byMs: number): boolean {
-  return entriesOf(serial).every(({ notAfterMs = Infinity }) => notAfterMs <= byMs);
+/** When the certificate of a record that shows a revocation expires; Infinity if that is unknown. */
+export function expiryOf(record: StoredRecord): number {
+  const revoked =
+    record.kind === REVOKED_SERIAL.name ? entriesOf(record) : [certificateSpec(record)];
+  return Math.max(...revoked.map((each) => each?.notAfterMs ?? Infinity));
 }
 
-function isUnnoted(certificate: StoredRecord): boolean {
+export function isUnnoted(certificate: StoredRecord): boolean {
   const reason = revocationReason(certificate);
   return reason === REVOCATION_REASONS.keyCompromise && !isCompromised(certificate);
 }

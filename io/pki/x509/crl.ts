@@ -68,10 +68,11 @@ function encodeTbs(content: CrlPlan): Uint8Array {
 
 /** The DER of the entries, concatenated. */
 export function encodeEntries(revoked: Iterable<RevokedEntry>): Uint8Array {
-  const entries = Array.from(revoked, ({ serial, atMs, reason }) => {
-    return sequence(encodeSerial(serial), time(atMs), reasonExtensions(reason));
-  });
-  return Buffer.concat(entries);
+  return Buffer.concat(Array.from(revoked, encodeEntry));
+}
+
+export function encodeEntry({ serial, atMs, reason }: RevokedEntry): Uint8Array {
+  return sequence(encodeSerial(serial), time(atMs), reasonExtensions(reason));
 }
 
 /** A root CRL from another tool may list negative serial numbers. */

@@ -16,7 +16,7 @@ import {
   onEachDatabase,
 } from '../certificates/queries/testing/databases.ts';
 import { findUnrenewed } from '../certificates/queries/unrenewed.ts';
-import { buildRevocationList } from './crl-source.ts';
+import { CrlSource } from './crl-source.ts';
 
 /** Overdue, each with a name of its own. */
 function certificates(count: number, isRevoked = false) {
@@ -69,11 +69,8 @@ onEachDatabase('large queries', {
       nextUpdateMs: NOW + HOUR,
     };
     const { der } = await failEachStep('a CRL', (step) => {
-      return buildRevocationList(
-        { ...store, ...withSteps(store, ['select'], step) },
-        authority,
-        order,
-      );
+      const source = new CrlSource({ ...store, ...withSteps(store, ['select'], step) });
+      return source.build(authority, order);
     });
     const expected = encodeEntries(records.map(({ id }) => ({ serial: id, ...revocation.value })));
     assert.is(Buffer.compare(der, expected), 0, 'the CRL must have each entry once');

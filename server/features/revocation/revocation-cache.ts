@@ -6,13 +6,12 @@
 import { keyText, type RecordKey, type StoredRecord } from '../../../core/crdt/record.ts';
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import {
-  entriesOf,
   REVOKED_SERIAL,
   revokingIssuers,
   serialKeys,
   showsRevocation,
 } from '../../../core/features/acme/records/revoked-serial.ts';
-import { RevokedScan } from '../../../core/features/revocation/crl-entries.ts';
+import { expiryOf, RevokedScan } from '../../../core/features/revocation/crl-entries.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
@@ -147,16 +146,13 @@ function dropExpired(list: List, cutoffMs: number): void {
   }
 }
 
-function canShowRevocation({ kind }: RecordKey): boolean {
+export function canShowRevocation({ kind }: RecordKey): boolean {
   return kind === CERTIFICATE.name || kind === REVOKED_SERIAL.name;
 }
 
 function entryOf(record: StoredRecord): Entry | undefined {
   if (!showsRevocation(record)) return undefined;
-  const revoked =
-    record.kind === REVOKED_SERIAL.name ? entriesOf(record) : [CERTIFICATE.read(record, 'made')];
-  const notAfterMs = Math.max(...revoked.map((each) => each?.notAfterMs ?? Infinity));
-  return { issuers: revokingIssuers(record), notAfterMs };
+  return { issuers: revokingIssuers(record), notAfterMs: expiryOf(record) };
 }
 
 function update(entries: Entries, key: string, entry: Entry | undefined): void {
