@@ -6,14 +6,19 @@
 import { MIGRATION_MS } from './session.ts';
 import type { Dialect } from './views.ts';
 
+const IS_REVOKED = "kind = 'certificate' AND state = 'revoked'";
+/** In the order of the file. The index's own order jumps around in it, which is slower. */
+const BY_ROWID = `rowid IN (SELECT rowid FROM records INDEXED BY records_by_state WHERE ${IS_REVOKED})`;
+
 const terms = (
   hint = '',
+  condition = IS_REVOKED,
 ): string => `search_terms SELECT 'revoked', expires_ms, id FROM records ${hint}
-  WHERE kind = 'certificate' AND state = 'revoked' AND expires_ms BETWEEN 0 AND ${Number.MAX_SAFE_INTEGER}`;
+  WHERE ${condition} AND expires_ms BETWEEN 0 AND ${Number.MAX_SAFE_INTEGER}`;
 
 /** With many revocations, this can take longer than an ordinary statement may. */
 export const RESTORE_REVOKED_TERMS: { readonly [D in Dialect]: string } = {
-  sqlite: `INSERT OR IGNORE INTO ${terms('INDEXED BY records_by_state')}`,
+  sqlite: `INSERT OR IGNORE INTO ${terms('NOT INDEXED', BY_ROWID)}`,
   postgres: `BEGIN; SET LOCAL statement_timeout = ${MIGRATION_MS};
     INSERT INTO ${terms()} ON CONFLICT DO NOTHING; COMMIT`,
   mariadb: `SET STATEMENT max_statement_time = ${MIGRATION_MS / 1000} FOR
