@@ -55,9 +55,10 @@ export class CrlScan extends RevokedScan {
   readonly unnoted: string[] = [];
   /** Entries that had expired by this time are left out. */
   readonly expiresAfterMs: number;
+  /** The serial numbers that the CRL has already, so that none appears twice. */
+  readonly listed: Set<string> = new Set();
   readonly #ids: readonly string[];
   readonly #limit: number;
-  readonly #listed = new Set<string>();
 
   constructor(
     order: Pick<BuildCrl, 'ca' | 'aliases' | 'shownMs' | 'thisUpdateMs'>,
@@ -80,14 +81,14 @@ export class CrlScan extends RevokedScan {
   /** Takes each record once, and a certificate before the revoked serial with the same ID. */
   entryOf(record: StoredRecord): CrlEntry | undefined {
     const { kind, id: serial } = record;
-    if (this.#listed.has(serial) || expiryOf(record) <= this.expiresAfterMs) return undefined;
+    if (this.listed.has(serial) || expiryOf(record) <= this.expiresAfterMs) return undefined;
     if (kind === REVOKED_SERIAL.name) {
       const revocation = revocationBy(this.#ids, record);
       return revocation && { serial, ...revocation };
     }
     if (!this.#ids.includes(certificateSpec(record).ca)) return undefined;
     if (isUnnoted(record) && this.unnoted.length < this.#limit) this.unnoted.push(serial);
-    this.#listed.add(serial);
+    this.listed.add(serial);
     return { serial, ...revocationOf(record) };
   }
 }

@@ -158,8 +158,9 @@ function openSource(pageEntries?: number) {
       const scan = new CrlScan(order);
       const leaves: RevokedEntry[] = [];
       while (scan.query) leaves.push(...scan.take(await store.select(scan.query)));
-      const others = leaves.filter(({ serial }) => revokedCas.every((ca) => ca.serial !== serial));
-      return { hex: toHex(encodeEntries([...revokedCas, ...others])), unnoted: scan.unnoted };
+      const isLeaf = (serial: string) => revokedCas.every((ca) => ca.serial !== serial);
+      const entries = [...revokedCas, ...leaves.filter(({ serial }) => isLeaf(serial))];
+      return { hex: toHex(encodeEntries(entries)), unnoted: scan.unnoted.filter(isLeaf) };
     },
   };
   return rig;

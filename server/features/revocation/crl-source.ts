@@ -54,17 +54,15 @@ export class CrlSource {
   }
 
   async build(authority: CertificateAuthority, order: CrlOrder): Promise<BuiltCrl> {
-    // An imported CRL may have listed the same intermediates.
-    const listed = new Set(authority.revokedCas.map(({ serial }) => serial));
     const scan = new CrlScan(order, this.#pageEntries);
-    const scope = JSON.stringify([order.aliases, ...listed]);
+    // An imported CRL may have listed the same intermediates.
+    for (const { serial } of authority.revokedCas) scan.listed.add(serial);
+    const scope = JSON.stringify([order.aliases, ...scan.listed]);
     const list: List = { scope, expiresAfterMs: scan.expiresAfterMs, changed: new Set() };
     const last = this.#lists.get(order.ca);
     this.#lists.set(order.ca, list);
     const due = last && dueSerials(last, list);
-    list.pages = await (due
-      ? this.#update(last.pages!, due, scan, listed)
-      : this.#scan(scan, listed));
+    list.pages = await (due ? this.#update(last.pages!, due, scan) : this.#scan(scan));
     const batches = [encodeEntries(authority.revokedCas), ...list.pages.map(({ der }) => der)];
     const { tag, thisUpdateMs, nextUpdateMs } = order;
     const number = (BigInt(order.number) << 32n) | BigInt(tag);
@@ -72,12 +70,12 @@ export class CrlSource {
     return { der, unnoted: scan.unnoted };
   }
 
-  async #scan(scan: CrlScan, listed: ReadonlySet<string>): Promise<Page[]> {
+  async #scan(scan: CrlScan): Promise<Page[]> {
     const pages: Page[] = [];
     while (scan.query) {
       const records = await this.#database.select(scan.query);
       scan.advance(records);
-      pages.push(...toPages(encode(records, scan, listed), this.#pageEntries));
+      pages.push(...toPages(encode(records, scan), this.#pageEntries));
     }
     return pages;
   }
@@ -87,14 +85,13 @@ export class CrlSource {
     pages: readonly Page[],
     serials: readonly string[],
     scan: CrlScan,
-    listed: ReadonlySet<string>,
   ): Promise<Page[]> {
     const changes = new Map<string, Entry | undefined>();
     for (const part of chunks(serials, this.#pageEntries)) {
       const keys = part.flatMap(serialKeys);
       const records = (await this.#database.load(keys)).filter(showsRevocation) as StoredRecord[];
       for (const key of keys) changes.set(sortKey(key), undefined);
-      for (const entry of encode(records, scan, listed)) changes.set(entry.key, entry);
+      for (const entry of encode(records, scan)) changes.set(entry.key, entry);
     }
     return changePages(pages, changes, this.#pageEntries);
   }
@@ -112,14 +109,10 @@ function dueSerials(last: List, { scope, expiresAfterMs }: List): readonly strin
   return [...due];
 }
 
-function encode(
-  records: readonly StoredRecord[],
-  scan: CrlScan,
-  listed: ReadonlySet<string>,
-): Entry[] {
+function encode(records: readonly StoredRecord[], scan: CrlScan): Entry[] {
   return records.flatMap((record) => {
     const entry = scan.entryOf(record);
-    if (entry === undefined || listed.has(entry.serial)) return [];
+    if (entry === undefined) return [];
     // Every build reads and reports it again, until the core has noted the compromise.
     const expiresMs = isUnnoted(record) ? -Infinity : expiryOf(record);
     return { key: sortKey(record), expiresMs, der: encodeEntry(entry) };
