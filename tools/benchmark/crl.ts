@@ -98,9 +98,11 @@ async function measure(
   fillDatabase({ file: node.databaseFile, count, seed: 1, hash: hashOf(node), isRevoked: true });
   const all: Round[] = [];
   for (let round = 0; round < rounds; round++) {
-    // A node that has just started has no cached CRL.
+    const pool = new CsrPool(`r${round}`);
+    pool.fill(WARMUP_FLOWS + 1 + 2 * MAX_FLOWS);
+    // A node that has just started has no cached CRL, until its verification job needs one.
     await node.start();
-    all.push(await measureRound(testbed, node, `r${round}`));
+    all.push(await measureRound(testbed, node, `r${round}`, pool));
     await node.stop();
   }
   const of = (key: keyof Round): number => median(all.map((round) => round[key]));
@@ -113,11 +115,14 @@ async function measure(
   };
 }
 
-async function measureRound(testbed: Testbed, node: AkamuProcess, name: string): Promise<Round> {
+async function measureRound(
+  testbed: Testbed,
+  node: AkamuProcess,
+  name: string,
+  pool: CsrPool,
+): Promise<Round> {
   const load = { name, workers: 1, accounts: 1 };
   const clients = await openClients(load, node.directoryUrl, testbed.responder.keyAuthorizations);
-  const pool = new CsrPool(name);
-  pool.fill(WARMUP_FLOWS + 1 + 2 * MAX_FLOWS);
   await runFlows(clients, pool, { flows: WARMUP_FLOWS });
   const { serialNumber } = new X509Certificate(await issueAt(testbed, node, pool.take()));
   const first = await measureCrl(node, clients, pool);
