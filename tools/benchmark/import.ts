@@ -1,4 +1,5 @@
-// The import benchmark: `akamu cert import` of one bundle, while a client keeps getting certificates.
+// The import benchmark: `akamu cert import` of one bundle, and then `akamu cert revoke` of all its
+// certificates, while a client keeps getting certificates.
 // Invariant: everything is measured from outside real processes with SQLite databases.
 
 import { spawn } from 'node:child_process';
@@ -15,7 +16,8 @@ import { subjectAltName } from '../../io/pki/x509/extensions.ts';
 import { generateCaKey, readCaKey } from '../../io/pki/x509/keys.ts';
 import { encodeName } from '../../io/pki/x509/name.ts';
 import { unwrapOrRefuse } from '../../io/pki/x509/refusal.ts';
-import { startCluster } from '../load/akamu.ts';
+import { MAX_REVOKED } from '../../server/features/revocation/actions.ts';
+import { programIn, startCluster } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { openClients, runFlows } from '../load/load.ts';
 import { type AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
@@ -23,20 +25,26 @@ import { untilSettled } from '../rig/cluster-status.ts';
 import { childrenCpuMs, cpuMsOf, peakResidentBytesOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { Benchmark } from './benchmark.ts';
-import { DIRECTORY, integer, type Values } from './options.ts';
+import { BEFORE, DIRECTORY, integer, type Values } from './options.ts';
 import { figure, table } from './report.ts';
 
 const OPTIONS = {
-  records: integer('records', 100_000, [100, 10_000_000], 'certificates to import'),
+  records: integer(
+    'records',
+    10_000,
+    [100, 10_000_000],
+    'certificates; with more, none is revoked',
+  ),
   nodes: integer('nodes', 3, [2, 16], 'nodes in the cluster'),
+  before: BEFORE,
   directory: DIRECTORY,
 };
 
 type ImportOptions = Values<typeof OPTIONS>;
 
-export const importBenchmark: Benchmark<typeof OPTIONS, ImportResult> = {
+export const importBenchmark: Benchmark<typeof OPTIONS, readonly ImportRow[]> = {
   name: 'import',
-  summary: 'akamu cert import, while a client gets certificates',
+  summary: 'an import and a mass revocation, while a client gets certificates',
   options: OPTIONS,
   run: runImport,
   render: renderImport,
@@ -45,11 +53,12 @@ export const importBenchmark: Benchmark<typeof OPTIONS, ImportResult> = {
 interface Usage {
   readonly name: string;
   readonly cpuMs: number;
+  /** Since the process started. */
   readonly peakBytes: number;
 }
 
-export interface ImportResult {
-  readonly importMs: number;
+interface Measurement {
+  readonly commandMs: number;
   /** From the end of the command until all nodes agree. */
   readonly settleMs: number;
   readonly orders: number;
@@ -57,50 +66,87 @@ export interface ImportResult {
   readonly processes: readonly Usage[];
 }
 
+export interface ImportRow extends Measurement {
+  readonly job: string;
+  readonly build: 'this' | 'before';
+}
+
+interface Job {
+  readonly args: readonly string[];
+  /** Part of the command's output if it has succeeded. */
+  readonly expected: string;
+}
+
 const ORDER_PAUSE_MS = 500;
 const SETTLE_MS = 600_000;
 
 async function runImport(
-  options: ImportOptions,
+  { records, nodes, before, directory }: ImportOptions,
   print: (line: string) => void,
-): Promise<ImportResult> {
-  const testbed = await openTestbed(options.directory);
+): Promise<readonly ImportRow[]> {
+  const builds = new Map<ImportRow['build'], string>([['this', ENTRY_POINT]]);
+  if (before !== undefined) builds.set('before', programIn(before));
+  const testbed = await openTestbed(directory);
   try {
-    const cluster = await startCluster(testbed, options.nodes);
-    try {
-      const bundle = join(testbed.directory, 'bundle.pem');
-      print(`signing ${options.records} certificates`);
-      writeBundle(bundle, cluster.nodes[0]!, options.records);
-      print('importing');
-      return await measure(testbed, cluster.nodes, bundle, options.records);
-    } finally {
-      await cluster.close();
+    const rows: ImportRow[] = [];
+    for (const [build, program] of builds) {
+      const cluster = await startCluster(testbed, nodes, { program });
+      try {
+        const bundle = join(testbed.directory, `${build}.pem`);
+        print(`${build}: signing ${records} certificates`);
+        writeBundle(bundle, cluster.nodes[0]!, records);
+        for (const [job, spec] of Object.entries(jobsFor(bundle, records))) {
+          print(`${build}: akamu cert ${job}`);
+          rows.push({ job, build, ...(await measure(testbed, cluster.nodes, program, spec)) });
+        }
+      } finally {
+        await cluster.close();
+      }
     }
+    return rows.sort((a, b) => a.job.localeCompare(b.job));
   } finally {
     testbed.close();
   }
 }
 
-function renderImport(result: ImportResult): string {
-  const { importMs, settleMs, orders, slowestOrderMs, processes } = result;
-  const rows = processes.map(({ name, cpuMs, peakBytes }) => [
-    name,
-    figure(cpuMs / 1000),
-    figure(peakBytes / 2 ** 20),
+function jobsFor(bundle: string, count: number): Readonly<Record<string, Job>> {
+  const revoke = {
+    args: ['cert', 'revoke', '--account', 'imported', '--yes'],
+    expected: `${count} certificates revoked`,
+  };
+  return {
+    import: { args: ['cert', 'import', bundle], expected: `imported ${count} certificates` },
+    ...(count <= MAX_REVOKED && { revoke }),
+  };
+}
+
+function renderImport(rows: readonly ImportRow[]): string {
+  const times = rows.map((row) => [
+    `${row.job}, ${row.build}`,
+    figure(row.commandMs / 1000),
+    figure(row.settleMs / 1000),
+    String(row.orders),
+    figure(row.slowestOrderMs),
   ]);
+  const usages = rows.flatMap(({ job, build, processes }) =>
+    processes.map(({ name, cpuMs, peakBytes }) => [
+      `${job}, ${build}: ${name}`,
+      figure(cpuMs / 1000),
+      figure(peakBytes / 2 ** 20),
+    ]),
+  );
   return [
-    `imported in ${figure(importMs / 1000)} s, and on every node ${figure(settleMs / 1000)} s later`,
-    `${orders} orders meanwhile, the slowest in ${figure(slowestOrderMs)} ms`,
-    `${table([['process', 'CPU s', 'peak MiB'], ...rows])}\n`,
-  ].join('\n');
+    table([['job', 'command s', 'then settled s', 'orders', 'slowest order ms'], ...times]),
+    `${table([['process', 'CPU s', 'peak MiB'], ...usages])}\n`,
+  ].join('\n\n');
 }
 
 async function measure(
   testbed: Testbed,
   nodes: readonly AkamuProcess[],
-  bundle: string,
-  count: number,
-): Promise<ImportResult> {
+  program: string,
+  { args, expected }: Job,
+): Promise<Measurement> {
   const node = nodes[0]!;
   const load = { name: 'import', workers: 1, accounts: 1 };
   const clients = await openClients(load, node.directoryUrl, testbed.responder.keyAuthorizations, [
@@ -110,9 +156,8 @@ async function measure(
   const nodeCpuMs = nodes.map(({ pid }) => cpuMsOf(pid));
   const commandCpuMs = childrenCpuMs();
   const startMs = performance.now();
-  const args = [ENTRY_POINT, 'cert', 'import', bundle, '--config', node.configFile];
-  const command = spawn(process.execPath, args);
-  const output = text(command.stderr);
+  const command = spawn(process.execPath, [program, ...args, '--config', node.configFile]);
+  const outputs = Promise.all([text(command.stdout), text(command.stderr)]);
   const exit = once(command, 'exit').then(() => performance.now() - startMs);
   const latenciesMs: number[] = [];
   let peakBytes = 0;
@@ -124,9 +169,10 @@ async function measure(
     await Promise.race([exit, sleep(ORDER_PAUSE_MS)]);
   }
   for (const client of clients) client.close();
-  if (!(await output).includes(`imported ${count} certificates`)) throw new Error(await output);
+  const output = (await outputs).join('');
+  if (!output.includes(expected)) throw new Error(output);
   return {
-    importMs: await exit,
+    commandMs: await exit,
     settleMs: await untilSettled(nodes, SETTLE_MS),
     orders: latenciesMs.length,
     slowestOrderMs: Math.max(...latenciesMs),
