@@ -160,7 +160,8 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     const keep = isBulk ? 'pass' : 'write';
     for (const record of put) {
       cache[keep](record);
-      recent?.[keep](record);
+      // Every peer is about to be sent our own writes, however many there are.
+      recent?.[isMerge ? keep : 'write'](record);
       leases?.step(this.now.monoMs, { kind: 'stored', record, isActive: this.#isLeased(record) });
     }
     for (const key of forget) {
