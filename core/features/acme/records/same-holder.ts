@@ -49,14 +49,15 @@ export interface HolderIdentity {
 
 const MAX_PREDECESSORS = 16;
 
-export function identifyHolder(spec: HolderSpec): HolderIdentity {
+/** `parsed` is the holder in its DER, if the caller has already read that. */
+export function identifyHolder(spec: HolderSpec, parsed?: Holder): HolderIdentity {
   const { account, identifiers } = spec;
   const isLegacy = account !== IMPORTED && spec.renews === undefined;
   if (!isOperatorManaged(account) && identifiers.every(isHost)) {
     const host = { subject: '', otherNames: '', hasHostInSubject: false };
     return { account, names: identifiers, ...host, isLegacy };
   }
-  const holder = holderOf(spec.der);
+  const holder = parsed ?? holderOf(spec.der);
   const names = account === IMPORTED ? importedNames(identifiers, holder) : identifiers;
   const commonName = holder.commonNames.at(-1) ?? '';
   const host = asHost(commonName);

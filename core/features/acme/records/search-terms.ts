@@ -15,7 +15,7 @@ import { shortHash } from '../../../lib/short-hash.ts';
 import { DAY_MS } from '../../../lib/time.ts';
 import { IMPORTED } from '../../ca/imported.ts';
 import { certificateGroups } from './certificate-group.ts';
-import { holderOf } from './certificate-holder.ts';
+import { type Holder, holderOf } from './certificate-holder.ts';
 import {
   identifyHolder,
   offeredKeys,
@@ -105,16 +105,16 @@ export function holderTerms(fields: Fields): readonly SearchTerm[] {
     registerValue(fields['made']),
   );
   if (typeof der !== 'string' || (account !== IMPORTED && operator === undefined)) return NONE;
-  const { commonNames, principalNames } = holderOf(der);
+  const holder = holderOf(der);
   const names = namesIn(identifiers).map((name) => foldTerm(TERMS.name, name));
   // The names of Akamu's own certificates are complete.
-  const unlisted = account === IMPORTED ? [...commonNames, ...principalNames] : [];
+  const unlisted = account === IMPORTED ? [...holder.commonNames, ...holder.principalNames] : [];
   const texts = [...unlisted, ...namesIn(identifiers, isText)];
   // An ASCII name that is listed needs no second term.
   const others = texts
     .map((name) => foldTerm(TERMS.commonName, name))
     .filter((name) => !/^[ -~]*$/.test(name) || !names.includes(name.replace(/\.$/, '')));
-  const { own, shared } = wholeNames(namesIn(identifiers), der);
+  const { own, shared } = wholeNames(namesIn(identifiers), der, holder);
   const aliases = [...own, ...shared]
     .map(nameKey)
     .filter((key) => !names.includes(foldTerm(TERMS.name, key)))
@@ -122,7 +122,7 @@ export function holderTerms(fields: Fields): readonly SearchTerm[] {
     .filter((alias) => !others.includes(alias));
   return [
     ...[...new Set(others)].flatMap((name) => at(notAfterMs, TERMS.commonName, name)),
-    ...successorTerms(fields),
+    ...successorTerms(fields, holder),
     ...at(notAfterMs, TERMS.formerHolder),
     ...at(notAfterMs, TERMS.holder),
     ...[...new Set(aliases)].flatMap((alias) => at(notAfterMs, TERMS.alias, alias)),
@@ -130,10 +130,10 @@ export function holderTerms(fields: Fields): readonly SearchTerm[] {
 }
 
 /** The terms by which the certificates that this one can renew find it. */
-function successorTerms(fields: Fields): readonly SearchTerm[] {
+function successorTerms(fields: Fields, parsed: Holder): readonly SearchTerm[] {
   const made = registerValue(fields['made']);
   if (!isHolderSpec(made)) return NONE;
-  const holder = identifyHolder(made);
+  const holder = identifyHolder(made, parsed);
   const keys = [
     ...holder.names.slice(0, MAX_VALUES).flatMap((name) => offeredKeys(holder, [name])),
     ...predecessorsOf(made).map(serialKey),

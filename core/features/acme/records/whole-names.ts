@@ -14,7 +14,7 @@ import {
   typeOf,
   type Value,
 } from './certificate-fields.ts';
-import { holderOf, OID, textOf } from './certificate-holder.ts';
+import { type Holder, holderOf, OID, textOf } from './certificate-holder.ts';
 
 export interface WholeNames {
   /** The SANs, and the holder's common name and email address from the subject. */
@@ -31,10 +31,10 @@ const TEXT_TAGS: readonly number[] = [GENERAL_NAME.email, GENERAL_NAME.dns, GENE
 /** What precedes the case-sensitive part of a URI (RFC 3986 §6.2.2.1, RFC 8141 §3.1). */
 const URI_START = /^(?:urn:uuid:.*|urn:[\w-]+:|[a-z][a-z0-9+.-]{2,31}:(?:\/\/[^/?#]*)?)/i;
 
-/** `listed` are the values of the record's identifiers, and `der` is in base64. */
-export function wholeNames(listed: readonly string[], der: string): WholeNames {
+/** `listed` are the values of the record's identifiers, `der` is in base64, and `parsed` its holder. */
+export function wholeNames(listed: readonly string[], der: string, parsed?: Holder): WholeNames {
   const { subject, extensions } = certificateFields(der);
-  const { isCa, isClient, isServer, principalNames } = holderOf(der);
+  const { isCa, isClient, isServer, principalNames } = parsed ?? holderOf(der);
   const attributes = children(subject).flatMap(children);
   const commonNames = commonNamesIn(attributes);
   const altNames = isCa ? [] : membersOf(extensions, OID.subjectAltName);
