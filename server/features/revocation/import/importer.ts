@@ -3,14 +3,13 @@
 // Invariant: if revocations may have been left behind, there is a warning or an error.
 
 import { basename } from 'node:path';
-import { IMPORT_PAGE } from '../../../../core/features/revocation/import.ts';
 import { toExplanation } from '../../../../core/lib/explanation.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { type AnyCrl, parseAnyCrl, serialsWithReason } from '../../../../io/pki/x509/crl-reader.ts';
 import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
-import { MAX_ITEM_LENGTH } from './contract.ts';
+import { BATCH_ITEMS, MAX_ITEM_LENGTH } from './contract.ts';
 import { CoverageReport } from './coverage-report.ts';
 import { DryRun } from './dry-run.ts';
 import { crlFacts } from './facts.ts';
@@ -22,7 +21,8 @@ import { Tally } from './tally.ts';
 /** `crl` is in base64. `parsed` is undefined if it is malformed. */
 type CrlFile = { readonly file: string; readonly crl: string; readonly parsed: AnyCrl | undefined };
 
-export const MAX_BATCH_LENGTH = 2 * 1024 * 1024;
+/** Half the bytes of a delta, because a record is larger than its certificate. */
+export const MAX_BATCH_LENGTH = 256 * 1024;
 
 export class Importer {
   readonly #server: AdminServer;
@@ -115,7 +115,7 @@ export class Importer {
     }
     this.#batch.push({ file, type, text });
     this.#batchLength += text.length;
-    if (this.#batch.length === IMPORT_PAGE || this.#batchLength > MAX_BATCH_LENGTH) {
+    if (this.#batch.length === BATCH_ITEMS || this.#batchLength > MAX_BATCH_LENGTH) {
       await this.#sendBatch();
     }
   }

@@ -4,15 +4,12 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { nextCrlCounter } from '../../../../core/features/acme/certificates/crl.ts';
 import { CRL } from '../../../../core/features/acme/records/kinds.ts';
-import {
-  IMPORT_PAGE,
-  type ImportCommand,
-  type ImportItem,
-} from '../../../../core/features/revocation/import.ts';
+import type { ImportCommand, ImportItem } from '../../../../core/features/revocation/import.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { done, type Result } from '../../../../core/runtime/result.ts';
 import { isDelta } from '../../../../io/pki/x509/crl-reader.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
+import { BATCH_ITEMS } from './contract.ts';
 import { whyNoEvidence } from './facts.ts';
 import type { ImportResult } from './schemas.ts';
 import { entryItem, type Unchanged, type VerifiedCrl } from './verify.ts';
@@ -53,7 +50,7 @@ export async function importCrlEntries(
   const endMs = performance.now() + CRL_REQUEST_MS;
   const results: ImportResult[] = [];
   do {
-    const page = entries.slice(results.length, results.length + IMPORT_PAGE);
+    const page = entries.slice(results.length, results.length + BATCH_ITEMS);
     const items = page.map((entry) => entryItem(crl, entry, released));
     const response = await importPage(node, items, { dryRun });
     if (!response?.ok) return response;
@@ -78,8 +75,8 @@ export async function importCrlEntries(
 
 /** An entry that cannot be read may revoke any certificate. This request may not have reached it. */
 async function isEvidence(crl: VerifiedCrl): Promise<boolean> {
-  for (let at = 0; at < crl.entries.length; at += IMPORT_PAGE) {
-    const items = crl.entries.slice(at, at + IMPORT_PAGE).map((entry) => entryItem(crl, entry));
+  for (let at = 0; at < crl.entries.length; at += BATCH_ITEMS) {
+    const items = crl.entries.slice(at, at + BATCH_ITEMS).map((entry) => entryItem(crl, entry));
     if (items.some((item) => 'outcome' in item && item.outcome === 'invalid')) return false;
     await nextTurn();
   }
