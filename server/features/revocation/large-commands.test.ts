@@ -1,6 +1,7 @@
 // Commands that send or fetch their items in batches. If the server refuses any batch, the command
 // must fail. Run again, it must finish the job.
 
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
@@ -25,6 +26,8 @@ import { MAX_ITEMS } from '../../api/find.ts';
 import { AT_ONCE } from '../../cli/admin-client.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { Member } from '../../testing/member.ts';
+import { PAGE } from '../cluster/options.ts';
+import { BATCH_ITEMS } from './import/contract.ts';
 import { MAX_BATCH_LENGTH } from './import/importer.ts';
 import { knownIssuers } from './import/issuers.ts';
 import { CRL_REQUEST_MS, importCrlEntries } from './import/store.ts';
@@ -83,7 +86,7 @@ async function listed(...filters: string[]): Promise<readonly string[]> {
 }
 
 test('an import and an export of an archive', async () => {
-  const serials = numberedIds(20 + IMPORT_PAGE + 1, '0a');
+  const serials = numberedIds(20 + BATCH_ITEMS + 1, '0a');
   const line = {
     pem: null,
     issuerKey: knownIssuers(member.authorities)[0]!.key,
@@ -106,6 +109,21 @@ test('an import and an export of an archive', async () => {
     assert.equal(readdirSync(folder), [], 'a failed export must leave no file');
   });
   assertSameList(serialsIn(copy), serials, 'the archive');
+});
+
+test('an import that would fill a gossip delta is sent in smaller batches', async () => {
+  const fillings = [
+    { count: PAGE.records, length: 0 },
+    { count: 20, length: PAGE.bytes / 20 },
+  ];
+  for (const { count, length } of fillings) {
+    const line = JSON.stringify({ pem: null, padding: ' '.repeat(length) });
+    const file = fileWith('full.jsonl', `${line}\n`.repeat(count));
+    const requests: string[] = [];
+    // The lines are invalid, so the command fails after it has sent them all.
+    await akamuAt(member, ['cert', 'import', file], (each) => requests.push(each)).catch(String);
+    assert.is(requests.filter((each) => each === 'POST /admin/import/certs').length, 2);
+  }
 });
 
 test('an import of index.txt', async () => {
@@ -138,7 +156,7 @@ test('vouching for lines of index.txt', async () => {
 });
 
 test('an import of a CRL, which counts as evidence only after its last entry', async () => {
-  const serials = numberedIds(2 * IMPORT_PAGE + 1, '0d');
+  const serials = numberedIds(2 * BATCH_ITEMS + 1, '0d');
   const revoked = serials.map((serial) => ({ serial, atMs: NOW_MS, reason: 4 }));
   const period = { thisUpdateMs: NOW_MS, nextUpdateMs: NOW_MS + DAY_MS };
   const der = buildCrl({ issuer: member.authority.issuer, number: 1, revoked, ...period });
@@ -230,6 +248,22 @@ test('a revocation of more certificates than are sent at once', async () => {
     `${serials.length - 3} certificates revoked, 3 failed`,
   );
   await akamuAt(member, args);
+  await assertOnCrl(serials);
+});
+
+test('a revocation of many certificates reuses its connections', async () => {
+  const serials = numberedIds(10 * AT_ONCE, '10');
+  await importCertificates(member, serials, () => 'c.test');
+  let connections = 0;
+  const count = () => connections++;
+  subscribe('net.client.socket', count);
+  try {
+    await akamuAt(member, ['cert', 'revoke', '--name', 'c.test', '--yes']);
+  } finally {
+    unsubscribe('net.client.socket', count);
+  }
+  // The searches before it have connections of their own.
+  assert.ok(connections >= AT_ONCE && connections < 4 * AT_ONCE, `${connections} connections`);
   await assertOnCrl(serials);
 });
 

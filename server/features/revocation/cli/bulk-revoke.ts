@@ -9,6 +9,7 @@ import {
   type AdminServer,
   callRoute,
   inParallel,
+  withKeepAlive,
 } from '../../../cli/admin-client.ts';
 import {
   type Context,
@@ -81,7 +82,7 @@ export async function revokeCertificates(
       show(values, context, { revoked: [], failed: [], lostPeriods }, () => '');
     return EXIT.ok;
   }
-  return (await revokeFound(server, values, context, items, action, lostPeriods))
+  return (await revokeFound(withKeepAlive(server), values, context, items, action, lostPeriods))
     ? EXIT.ok
     : EXIT.failure;
 }
