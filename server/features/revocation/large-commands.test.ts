@@ -126,6 +126,21 @@ test('an import that would fill a gossip delta is sent in smaller batches', asyn
   }
 });
 
+test('an import keeps two batches in flight, but sends the last one alone', async () => {
+  const file = fileWith('batches.jsonl', '{"pem":null}\n'.repeat(3 * BATCH_ITEMS + 1));
+  const inFlight: number[] = [];
+  let open = 0;
+  const noteResponse = () => open--;
+  const noteRequest = (request: string) => {
+    open++;
+    if (request === 'POST /admin/import/certs') inFlight.push(open);
+  };
+  subscribe('http.client.response.finish', noteResponse);
+  await akamuAt(member, ['cert', 'import', file], noteRequest).catch(String);
+  unsubscribe('http.client.response.finish', noteResponse);
+  assert.equal([inFlight.length, Math.max(...inFlight), inFlight.at(-1)], [4, 2, 1]);
+});
+
 test('an import of index.txt', async () => {
   const serials = numberedIds(IMPORT_PAGE + 1, '0b');
   const lines = serials.map(

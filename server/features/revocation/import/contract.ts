@@ -5,10 +5,7 @@ export const MAX_CERTIFICATE_BYTES = 32 * 1024;
 export const MAX_NAMES = 500;
 /** A certificate as PEM, or as a line of an archive. */
 export const MAX_ITEM_LENGTH = 128 * 1024;
-/**
- * Items that are stored at a time. They must fit one gossip delta, with room for other writes:
- * otherwise the push is partial, confirms nothing, and is repeated until the peer has caught up.
- */
+/** A batch must fit one gossip delta beside other writes, or its push is partial and repeated. */
 export const BATCH_ITEMS = 400;
 /** A line of index.txt. */
 export const MAX_LINE_LENGTH = 16 * 1024;

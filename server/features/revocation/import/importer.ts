@@ -18,6 +18,7 @@ import { IndexImporter } from './index-importer.ts';
 import type { Summary } from './summary.ts';
 import { Tally } from './tally.ts';
 
+type Batch = (Entry & { readonly file: string })[];
 /** `crl` is in base64. `parsed` is undefined if it is malformed. */
 type CrlFile = { readonly file: string; readonly crl: string; readonly parsed: AnyCrl | undefined };
 
@@ -31,9 +32,11 @@ export class Importer {
   readonly #draw: (line: string) => void;
   readonly #dryRun: DryRun | undefined;
   readonly #coverage: CoverageReport;
-  #batch: (Entry & { readonly file: string })[] = [];
+  readonly #batch: Batch = [];
   #batchLength = 0;
   #sent = 0;
+  /** Ends when the last batch that was sent has been counted. */
+  #counted: Promise<void> = Promise.resolve();
   /** The file of each CRL. */
   readonly #crls = new Map<string, string>();
   /** The lines of each index file. */
@@ -77,7 +80,9 @@ export class Importer {
 
   /** Sends the rest. `paths` are from the command line, and `indexIssuer` from --trust-index. */
   async finish(paths: readonly string[], indexIssuer: string | undefined): Promise<void> {
-    if (this.#batch.length > 0) await this.#sendBatch();
+    // A short batch could overtake the one before it.
+    await this.#counted;
+    if (this.#batch.length > 0) await this.#send(this.#batch);
     const accepted = new Set<string>();
     const skipped = new Set<string>();
     for (const crl of newestFirst(this.#crls)) {
@@ -116,18 +121,22 @@ export class Importer {
     this.#batch.push({ file, type, text });
     this.#batchLength += text.length;
     if (this.#batch.length === BATCH_ITEMS || this.#batchLength > MAX_BATCH_LENGTH) {
-      await this.#sendBatch();
+      // The server verifies this batch while its peers store the previous one.
+      const previous = this.#counted;
+      this.#counted = this.#send(this.#batch.splice(0), previous);
+      this.#batchLength = 0;
+      // A failure is thrown where it is awaited.
+      this.#counted.catch(() => {});
+      await previous;
     }
   }
 
-  async #sendBatch(): Promise<void> {
-    const input = {
-      certificates: this.#batch.map(({ text }) => text),
-      dryRun: this.#summary.dryRun,
-    };
+  async #send(batch: Batch, previous?: Promise<void>): Promise<void> {
+    const input = { certificates: batch.map(({ text }) => text), dryRun: this.#summary.dryRun };
     const { results } = await callRoute(this.#server, 'POST /admin/import/certs', input, 'results');
+    await previous;
     for (const [index, { revocation, ...result }] of results.entries()) {
-      const { file, type, text } = this.#batch[index]!;
+      const { file, type, text } = batch[index]!;
       if (type !== 'certificate' && result.ca === undefined)
         this.#summary.warn(`${file}: lines were skipped, with any revocations`);
       const isRevocation = type === 'archived revocation';
@@ -135,8 +144,6 @@ export class Importer {
       this.#tally.count(isRevocation ? 'revocation' : 'certificate', file, planned ?? result);
       if (revocation) this.#tally.count('revocation', file, { ...result, outcome: revocation });
     }
-    this.#batch = [];
-    this.#batchLength = 0;
     this.#sent += results.length;
     this.#draw(`certificates processed: ${this.#sent}`);
   }
