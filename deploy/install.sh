@@ -30,7 +30,8 @@ new=$work/package
 # The modes in the tarball depend on the umask of its build. Before 0.11, the command was not executable.
 chmod -R u=rwX,go=rX "$new"
 chmod 755 "$new/$main"
-version=$(NODE_DISABLE_COMPILE_CACHE=1 "$new/$main" --version)
+# This also fills the compile cache.
+version=$("$new/$main" --version)
 sync -f "$new"
 
 # The target may be a link to npm's directory. Only the link is replaced.

@@ -118,6 +118,12 @@ const CHECKS = {
     if (found.length > 0) fail(found.join(', '));
     return `${run(['du', '-sm', root]).split('\t')[0]} MB on top of the base image`;
   },
+  'the image has a compile cache that all users can read and only its owner can write'() {
+    const cache = join(stages.at(-1).root, 'opt/akamu/dist/server/.compile-cache');
+    if (run(['find', cache, '-type', 'f']) === '') fail('the cache is empty');
+    const wrong = run(['find', cache, '!', '-perm', '755', '!', '-perm', '644']);
+    if (wrong !== '') fail(`wrong mode:\n${wrong}`);
+  },
   'the server runs unprivileged, in a volume that it owns'() {
     const { user, workdir, owners, volumes } = stages.at(-1);
     if (user === 'root') fail('the user is root');

@@ -1,30 +1,51 @@
 // Turns on Node.js's compile cache, which shortens every start after the first.
 // Invariant: only a user who can replace the program can write its cache, because Node.js runs what
-// it finds there. So the cache is inside the installation, and only the owner uses it.
+// it finds there. So the cache is inside the installation, the owner fills it, and others only read.
 
-import { lstatSync, mkdirSync, statSync } from 'node:fs';
-import { enableCompileCache } from 'node:module';
+import { chmodSync, lstatSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { enableCompileCache, flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 
 export function useCompileCache(programDirectory: string): void {
   if ('NODE_DISABLE_COMPILE_CACHE' in process.env) return;
-  const directory = privateCacheDirectory(programDirectory, process.geteuid?.());
-  if (directory !== undefined) enableCompileCache(directory);
+  const directory = join(programDirectory, '.compile-cache');
+  // The umask alone decides who can write to the subdirectory that Node.js creates.
+  const umask = process.umask(0o022);
+  try {
+    const owner = statSync(programDirectory).uid;
+    const uid = process.geteuid?.();
+    const fills = uid === owner && process.env['NODE_COMPILE_CACHE_READONLY'] !== '1';
+    // Only a portable cache is shared, and Node.js ignores `portable` together with `readOnly`.
+    // So file permissions must keep a reader from writing, and they stop neither of these users.
+    if (!fills && (uid === owner || uid === 0)) return;
+    if (fills) create(directory);
+    const stats = lstatSync(directory);
+    if (!stats.isDirectory() || stats.uid !== owner || (stats.mode & 0o022) !== 0) return;
+    const options = { directory, portable: true, readOnly: false };
+    enableCompileCache(options);
+    if (fills) process.on('exit', () => share(directory));
+  } catch {
+    // The program runs without a cache.
+  } finally {
+    process.umask(umask);
+  }
 }
 
-/** Creates the directory if needed. Undefined unless it is known to be private to this user. */
-export function privateCacheDirectory(
-  programDirectory: string,
-  uid: number | undefined,
-): string | undefined {
-  const directory = join(programDirectory, '.compile-cache');
+/** Replaces the private cache of release 0.10, whose subdirectories may have any mode. */
+function create(directory: string): void {
+  const mode = lstatSync(directory, { throwIfNoEntry: false })?.mode ?? 0;
+  if ((mode & 0o777) === 0o700) rmSync(directory, { recursive: true });
+  mkdirSync(directory, { recursive: true, mode: 0o755 });
+}
+
+/** Node.js writes files that only their owner can read. */
+function share(directory: string): void {
+  flushCompileCache();
   try {
-    if (statSync(programDirectory).uid !== uid) return undefined;
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
-    const stats = lstatSync(directory);
-    const isPrivate = stats.isDirectory() && stats.uid === uid && (stats.mode & 0o077) === 0;
-    return isPrivate ? directory : undefined;
+    for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
+      if (entry.isFile()) chmodSync(join(entry.parentPath, entry.name), 0o644);
+    }
   } catch {
-    return undefined;
+    // Other users compile these modules themselves.
   }
 }

@@ -55,7 +55,7 @@ const WRITERS: Readonly<Record<string, string>> = {
   'io/pki/signer/token-process.ts': 'writeFileSync',
   'server/features/backup/destination.ts': 'rmSync writeFileSync',
   'server/features/backup/restore-plan.ts': 'mkdtempSync rmdirSync',
-  'server/host/compile-cache.ts': 'mkdirSync',
+  'server/host/compile-cache.ts': 'chmodSync mkdirSync rmSync',
   'server/recorder.ts': 'mkdirSync openSync unlinkSync writeSync',
   // These open files only to read them.
   'io/dns/hosts-file.ts': 'openSync',

@@ -80,9 +80,6 @@ export const ENTRY_POINT: string = fileURLToPath(
     : new URL('../../dist/server/main.js', import.meta.url),
 );
 
-/** Limits V8's young generation, as `npm start` and the files in deploy/ do. */
-export const HEAP_FLAG = '--max-semi-space-size=16';
-
 export class AkamuProcess extends ServerProcess {
   readonly directory: string;
   /** The node's own ACME listener, whatever `baseUrl` points to. */
@@ -209,7 +206,7 @@ export class AkamuProcess extends ServerProcess {
     // Release 0.10 has no version.txt and no `ca create`, and creates its CAs at the first start.
     if (program === ENTRY_POINT || existsSync(join(program, '../version.txt'))) this.createCas();
     super.launch([
-      HEAP_FLAG,
+      ...(program === ENTRY_POINT ? [] : heapFlagsOf(program)),
       ...(clock?.nodeArguments ?? []),
       ...nodeArguments,
       ...profilingFlags(basename(this.directory)),
@@ -294,6 +291,12 @@ function settings(akamu: AkamuProcess, options: AkamuOptions): object {
       unlimited_starts: gossip !== undefined && !options.hasStartBudget,
     },
   };
+}
+
+/** The heap limit that another build's `npm start` passes. Release 0.10 does not set its own. */
+function heapFlagsOf(program: string): readonly string[] {
+  const { scripts } = JSON.parse(readFileSync(join(program, '../../../package.json'), 'utf8'));
+  return /--max-semi-space-size=\d+/.exec(scripts.start) ?? [];
 }
 
 /** Node.js flags by the name of a node's directory: AKAMU_BENCH_NODE_FLAGS="joiner=--cpu-prof". */

@@ -121,7 +121,7 @@ test('the node moves to the service, with its write-ahead log and its votes', as
   );
   assert.match(
     unit(),
-    'ExecStart=/usr/bin/node --enable-source-maps --max-semi-space-size=16 /usr/lib/akamu/dist/server/main.js serve',
+    'ExecStart=/usr/bin/node --enable-source-maps /usr/lib/akamu/dist/server/main.js serve',
   );
 });
 
@@ -223,7 +223,7 @@ test('a second run changes no file, and reloads systemd if it is running', async
 test('a unit that an earlier installation wrote gets the current options', async () => {
   await install();
   const current = unit();
-  const earlier = current.replace(/ --max-semi-space-size=\d+/, '');
+  const earlier = current.replace('--enable-source-maps', '$& --max-semi-space-size=16');
   assert.is.not(earlier, current);
   put({ [`${root}/etc/systemd/system/akamu.service`]: earlier });
   await install({ failing: /^useradd/ });
@@ -245,6 +245,9 @@ test('a program in a home directory is copied with the versions of its dependenc
   assert.match(await install({ ...own, failing: /--version/ }), 'install Node.js for all users');
   assert.equal(filesIn(`${root}/usr/local`), {});
   await install(own);
+  const staged = '/usr/local/lib/akamu.new';
+  const asOwner = `${staged}/bin/node ${staged}/dist/server/main.js --version`;
+  assert.ok(calls.includes(asOwner), "the copy's owner must fill its compile cache");
   assert.equal(filesIn(`${root}/usr/local/lib`), {
     ...packageAt('akamu', { a: '1', b: '2', absent: '1' }),
     'akamu/bin/node': 'nvm',

@@ -61,6 +61,8 @@ export function installProgram(system: System): Program {
         details: [failure],
       });
     }
+    // Only the owner can fill the compile cache. The service also runs without one.
+    system.run(trial.node, join(trial.package, MAIN), '--version');
     mustRun(system, 'sync', '-f', staged);
     rmSync(target, { recursive: true, force: true });
     renameSync(staged, target);
