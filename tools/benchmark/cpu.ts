@@ -1,7 +1,7 @@
-// The CPU benchmark: what a command, a start and a certificate cost.
+// The CPU benchmark: what a command, a start and a certificate cost, and a busy node's memory.
 // Invariant: builds take turns or run at the same time, so that a busy machine slows them alike.
 
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -11,7 +11,7 @@ import { programIn, startCluster } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { type Load, openClients, runFlows } from '../load/load.ts';
 import { AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
-import { childrenCpuMs, threadCpuMsOf } from '../rig/process-usage.ts';
+import { childrenCpuMs, peakResidentBytesOf, threadCpuMsOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { Benchmark } from './benchmark.ts';
 import { BEFORE, custom, DIRECTORY, integer, type Values } from './options.ts';
@@ -35,6 +35,7 @@ const OPTIONS = {
     [10, 100_000],
     'certificates per round; a warm-up runs as many rounds first',
   ),
+  uid: integer('uid', 0, [0, 65_534], 'as root: run as this user, like a service'),
   before: BEFORE,
   directory: DIRECTORY,
 };
@@ -43,7 +44,7 @@ type CpuOptions = Values<typeof OPTIONS>;
 
 export const cpuBenchmark: Benchmark<typeof OPTIONS, readonly CpuRow[]> = {
   name: 'cpu',
-  summary: 'CPU time of a command, a start and a certificate',
+  summary: 'CPU time of a command, a start and a certificate, and peak memory',
   options: OPTIONS,
   check({ nodes, records }) {
     if (nodes > 1 && records > 0) throw new Error('--records needs --nodes 1');
@@ -71,6 +72,11 @@ interface Run {
   readonly builds: readonly Build[];
 }
 
+interface LoadSample {
+  readonly cpuMs: number;
+  readonly rate: number;
+}
+
 const LOAD: Load = { name: '10 clients', workers: 10, accounts: 10 };
 /** The kernel counts the CPU time of exited processes in steps of 10 ms, too coarse for one run. */
 const RUNS_PER_ROUND = 10;
@@ -92,6 +98,7 @@ async function runCpu(
     for (const program of programs) builds.push(await openBuild(testbed, program, options));
     // Filling takes minutes, in which a node that already ran would finish its work after a start.
     if (options.nodes === 1) await Promise.all(builds.map(({ nodes }) => nodes[0]!.start()));
+    if (options.uid !== 0) await switchUser({ options, testbed, builds });
     const rows: CpuRow[] = [];
     for (const part of options.parts) {
       print(`measuring: ${part}`);
@@ -139,14 +146,24 @@ async function openBuild(testbed: Testbed, program: string, { nodes: size, recor
   return { program, nodes: [node], close: () => node.kill() };
 }
 
+/** The user must be able to read the builds, whose owner has filled their compile caches by now. */
+async function switchUser({ options: { uid }, testbed, builds }: Run): Promise<void> {
+  const nodes = builds.flatMap((build) => build.nodes);
+  await Promise.all(nodes.map((node) => node.stop()));
+  execFileSync('chown', ['-R', String(uid), testbed.directory]);
+  for (const node of nodes) node.uid = uid;
+  await Promise.all(nodes.map((node) => node.start()));
+}
+
 async function measureCommands(run: Run): Promise<CpuRow[]> {
   const rows: CpuRow[] = [];
   for (const line of ['--version', 'cert list']) {
     const values = await takeTurns(run, async ({ program, nodes }) => {
       const startMs = childrenCpuMs();
       const args = [program, ...line.split(' ')];
+      const { directory: cwd, uid } = nodes[0]!;
       for (let i = 0; i < RUNS_PER_ROUND; i++) {
-        await promisify(execFile)(process.execPath, args, { cwd: nodes[0]!.directory });
+        await promisify(execFile)(process.execPath, args, { cwd, uid });
       }
       return (childrenCpuMs() - startMs) / RUNS_PER_ROUND;
     });
@@ -169,26 +186,35 @@ async function measureLoad(run: Run): Promise<CpuRow[]> {
   const { flows, rounds } = run.options;
   const { keyAuthorizations } = run.testbed.responder;
   const pool = new CsrPool('c');
-  const measure = async ({ nodes }: Build): Promise<number> => {
+  const measure = async ({ nodes }: Build): Promise<LoadSample> => {
     const origins = nodes.map(({ origin }) => origin);
     const clients = await openClients(LOAD, nodes[0]!.directoryUrl, keyAuthorizations, origins);
     try {
       const startMs = threadCpuMsOf(nodes);
-      const { failures } = await runFlows(clients, pool, { flows });
+      const { failures, elapsedMs } = await runFlows(clients, pool, { flows });
       if (failures.length > 0) throw new Error(`under load: ${failures[0]}`);
-      return (threadCpuMsOf(nodes) - startMs) / flows;
+      return { cpuMs: (threadCpuMsOf(nodes) - startMs) / flows, rate: (1000 * flows) / elapsedMs };
     } finally {
       for (const client of clients) client.close();
     }
   };
   // The builds run at the same time, and take turns to start first.
-  const samples = new Map<Build, number[]>(run.builds.map((build) => [build, []]));
+  const samples = new Map<Build, LoadSample[]>(run.builds.map((build) => [build, []]));
   for (let round = 0; round < 2 * rounds; round++) {
     const builds = round % 2 === 0 ? run.builds : run.builds.toReversed();
     await Promise.all(builds.map(async (build) => samples.get(build)!.push(await measure(build))));
   }
-  const values = [...samples.values()].map((each) => median(each.slice(rounds)));
-  return [{ name: LOAD.name, unit: 'ms a certificate', values }];
+  const medians = (key: keyof LoadSample): number[] => {
+    return [...samples.values()].map((each) => median(each.slice(rounds).map((one) => one[key])));
+  };
+  const peaks = run.builds.map(({ nodes }) => {
+    return Math.max(...nodes.map(({ pid }) => peakResidentBytesOf(pid))) / 2 ** 20;
+  });
+  return [
+    { name: LOAD.name, unit: 'ms a certificate', values: medians('cpuMs') },
+    { name: 'rate', unit: 'certificates/s', values: medians('rate') },
+    { name: 'peak memory', unit: 'MiB', values: peaks },
+  ];
 }
 
 /** The median for each build, after one round that fills the caches. Every second round runs backwards. */

@@ -29,6 +29,8 @@ const POLL_MS = 25;
 const LOG_TAIL_CHARACTERS = 3_000;
 
 export class ServerProcess {
+  /** The user ID for the next start. Only root can set it. */
+  uid: number | undefined;
   readonly #launch: Launch;
   #child: ChildProcess | undefined;
   #wasKilled = false;
@@ -92,6 +94,7 @@ export class ServerProcess {
       stdio: ['ignore', log, log],
       env: { ...process.env, ...env },
       cwd,
+      uid: this.uid,
     });
     closeSync(log);
     const cleanUp = atExit(() => child.kill('SIGKILL'));
