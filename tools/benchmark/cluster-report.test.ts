@@ -67,4 +67,11 @@ test('another build is compared by server cost per certificate', () => {
   );
 });
 
+test('another build is compared by peak memory, within 80 columns', () => {
+  const parts = [...RESULT.parts, { ...part('one node before', 100), peakBytes: 2 ** 21 }];
+  const text = renderCluster({ ...RESULT, parts });
+  assert.match(text, 'Peak memory on one node: 0.50 times');
+  assert.not.match(text, /.{81}/);
+});
+
 test.run();

@@ -43,6 +43,12 @@ export interface ClusterSummary {
   readonly failures: number;
 }
 
+const COMPARED = [
+  ['Rate', 'certsPerSecond'],
+  ['CPU time', 'serverCpuMsPerCert'],
+  ['Peak memory', 'peakBytes'],
+] as const;
+
 /** Medians over the rounds and the peak memory, per kind of part. */
 export function summarizeCluster(parts: readonly ClusterPart[]): readonly ClusterSummary[] {
   return Array.from(Map.groupBy(parts, ({ name }) => name).values(), (group) => {
@@ -71,23 +77,20 @@ export function summarizeCluster(parts: readonly ClusterPart[]): readonly Cluste
 export function renderCluster(result: ClusterResult): string {
   const { options, failures } = result;
   const summaries = summarizeCluster(result.parts);
-  const rate = (name: ClusterPart['name']): number => {
-    return summaries.find((one) => one.name === name)?.certsPerSecond ?? Number.NaN;
-  };
+  const of = (name: ClusterPart['name']) => summaries.find((one) => one.name === name);
+  const rate = (name: ClusterPart['name']): number => of(name)?.certsPerSecond ?? Number.NaN;
   const share = (100 * rate('cluster')) / rate('one node');
-  const cpu = (name: ClusterPart['name']): number | undefined => {
-    return summaries.find((one) => one.name === name)?.serverCpuMsPerCert;
-  };
-  const now = cpu('cluster');
-  const sticky = cpu('cluster, sticky');
+  const now = of('cluster')?.serverCpuMsPerCert;
+  const sticky = of('cluster, sticky')?.serverCpuMsPerCert;
   const compared = [
-    ['CPU time on one node', cpu('one node'), cpu('one node before')],
-    ['CPU time in the cluster', now, cpu('cluster before')],
+    ['on one node', of('one node'), of('one node before')],
+    ['in the cluster', of('cluster'), of('cluster before')],
   ] as const;
-  const changes = compared.flatMap(([what, after, before]) => {
-    return after && before
-      ? `${what}: ${figure(after / before)} times that of the other checkout.`
-      : [];
+  const changes = compared.flatMap(([where, after, before]) => {
+    if (after === undefined || before === undefined) return [];
+    return COMPARED.map(([label, key]) => {
+      return `${label} ${where}: ${figure(after[key] / before[key])} times that of the other checkout.`;
+    });
   });
   const lines = [
     `Issuance through ${options.nodes} nodes: ${figure(share)} % of one node's throughput.`,
@@ -95,9 +98,10 @@ export function renderCluster(result: ClusterResult): string {
     ...(now && sticky ? [`With sticky clients: ${figure(sticky / now)} of the CPU time.`] : []),
     `Under load, a write reached every node in a median of ${figure(median(result.replicationMs))} ms.`,
   ];
-  const legend = `Medians over ${options.rounds} interleaved rounds of ${options.seconds} s, ${options.clients} clients, HTTPS. Unless sticky, every
-request goes to a random node, so all but 1 in ${options.nodes} carry another node's nonce. others: CPU time
-of everything but these servers and the client, as a share of all that was used.`;
+  const legend = `Medians over ${options.rounds} interleaved rounds of ${options.seconds} s, ${options.clients} clients, HTTPS.
+Unless sticky, every request goes to a random node, so all but 1 in ${options.nodes} carry
+another node's nonce. others: CPU time of everything but these servers and the
+client, as a share of all that was used.`;
   const list = failures.map((failure) => `\n  ${failure}`).join('');
   const verdict = failures.length === 0 ? 'No failures.' : `${failures.length} FAILURES${list}`;
   const tmpfs = result.isInMemory ? ['The databases were on tmpfs; use --dir.'] : [];
@@ -105,10 +109,12 @@ of everything but these servers and the client, as a share of all that was used.
 }
 
 function resultTable(summaries: readonly ClusterSummary[]): string {
-  const head = ['load', 'nodes', 'certs/s', 'p50 ms', 'p99 ms', 'server CPU ms', 'client CPU ms'];
+  const head = [
+    ['load', 'certs/s', 'p50', 'p99', 'server', 'client', 'peak', 'others', 'requests'],
+    ['', '', 'ms', 'ms', 'CPU ms', 'CPU ms', 'MiB', '%', ''],
+  ];
   const rows = summaries.map((row) => [
     row.name,
-    String(row.nodes),
     figure(row.certsPerSecond),
     figure(row.p50Ms),
     figure(row.p99Ms),
@@ -117,7 +123,6 @@ function resultTable(summaries: readonly ClusterSummary[]): string {
     figure(row.peakBytes / 2 ** 20),
     figure(row.othersPercent),
     figure(row.requestsPerCert),
-    String(row.failures),
   ]);
-  return table([[...head, 'peak MiB', 'others %', 'requests', 'failures'], ...rows]);
+  return table([...head, ...rows]);
 }

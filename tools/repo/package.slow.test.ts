@@ -114,6 +114,7 @@ function packedPaths(): readonly string[] {
     'key.pem',
     'dist/akamu.db',
     'dist/server/notes.txt',
+    'dist/server/.compile-cache/v26/8a9c45af',
     'dist/server/.#old.js',
   ]) {
     writeFileSync(join(folder, name), 'secret');
