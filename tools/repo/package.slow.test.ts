@@ -1,8 +1,8 @@
 // `npm pack` must include the whole program, and nothing else from the checkout.
 
 import { execFileSync } from 'node:child_process';
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -117,6 +117,7 @@ function packedPaths(): readonly string[] {
     'dist/server/.compile-cache/v26/8a9c45af',
     'dist/server/.#old.js',
   ]) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), 'secret');
   }
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...readManifest(), scripts: {} }));
