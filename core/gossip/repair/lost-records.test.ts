@@ -9,6 +9,7 @@ import { DAY_MS } from '../../lib/time.ts';
 import { SCHEMA } from '../../modules.ts';
 import { Client, read } from '../../testing/client.ts';
 import { Cluster, descriptorOf } from '../../testing/cluster.ts';
+import { EMPTY_PAGE, EMPTY_REQUEST } from '../../testing/empty-page.ts';
 import type { Rig } from '../../testing/rig.ts';
 
 const HOUR_MS = 3_600_000;
@@ -50,6 +51,24 @@ test('a node scrubs its disk at startup, and recovers lost records', () => {
   assert.ok(errorsOf(b).some((message) => /records are missing or corrupted/.test(message)));
   // After the start, and once more because the contents differed.
   assert.is(countsOf(b), 2);
+});
+
+test('a passive node recovers lost records after a partial push with nothing new', () => {
+  const cluster = new Cluster(['a', 'b']);
+  Client.registered(cluster.rig('a')).certificate(['one.example.com']);
+  cluster.run(3);
+  const { database, metadata } = cluster.rig('b');
+  const lost = loseOne(database, 'certificate');
+  cluster.peers.set('b', []);
+  cluster.restart('b', { database, metadata });
+  const b = cluster.rig('b');
+  b.submit({ kind: 'sync-request', exchange: 0, from: 'a', ask: EMPTY_REQUEST, push: EMPTY_PAGE });
+  // The cluster has no caller for the reply.
+  const replyAt = b.outbox.findIndex(({ kind }) => kind === 'reply');
+  b.outbox.splice(replyAt, 1);
+  cluster.run(10);
+  assert.ok(b.database.has(lost));
+  assert.is(digestOf(b), digestOf(cluster.rig('a')));
 });
 
 test('a record lost at runtime that returns in a newer version counts once', () => {
