@@ -63,9 +63,9 @@ export interface Services {
   lacksSigner?(): boolean;
   /** Replaces the KEM key of the transport, on request or because a peer knows a later one. */
   readonly rotation?: {
-    run(answered: Answered<Result>): void;
+    run?(answered: Answered<Result>): void;
     readonly renew: LocalNode['outdated'];
-    abort(): void;
+    abort?(): void;
   };
 }
 
@@ -189,7 +189,7 @@ export class Process {
     else if (content.kind === 'request' && this.#rejectsClient()) respond(undefined);
     else if (content.kind === 'request') this.#connections.accept(content.web, respond, { call });
     else if (content.kind === 'command') this.host.command(content.command, report, content.by);
-    else if (content.kind === 'rotate') this.#services.rotation?.run(report);
+    else if (content.kind === 'rotate') this.#services.rotation?.run?.(report);
     else if (content.kind === 'hangup') this.#connections.hangUp(call);
   }
 
@@ -211,7 +211,7 @@ export class Process {
     this.alarm.cancel();
     this.storage.close();
     this.#peers.calls.stop();
-    this.#services.rotation?.abort();
+    this.#services.rotation?.abort?.();
   }
 
   get distrustsClock(): boolean {
