@@ -24,6 +24,7 @@ import { repairBenchmark } from './repair.ts';
 import { restoreBenchmark } from './restore.ts';
 import { searchBenchmark } from './search.ts';
 import { simBenchmark } from './sim.ts';
+import { waitsBenchmark } from './waits.ts';
 
 export interface Invocation {
   readonly benchmark: Benchmark;
@@ -56,6 +57,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   renewalsBenchmark,
   predictionBenchmark,
   previewBenchmark,
+  waitsBenchmark,
 ];
 
 const FLAG_WIDTH = 20;

@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readRevocationList } from '../chaos/revocation-list.ts';
-import { fillDatabase } from '../database/fill.ts';
+import { fillDatabase, recordsFor } from '../database/fill.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
 import { createNode, programIn } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
@@ -93,8 +93,7 @@ async function measure(
   rounds: number,
 ): Promise<Round> {
   await issueOnce(testbed, node);
-  // Three records for each certificate, and an account for every hundred.
-  const count = 3 * entries + Math.ceil(entries / 100);
+  const count = recordsFor(entries);
   fillDatabase({ file: node.databaseFile, count, seed: 1, hash: hashOf(node), isRevoked: true });
   const all: Round[] = [];
   for (let round = 0; round < rounds; round++) {

@@ -5,7 +5,7 @@ import { copyFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { readRevocationList } from '../chaos/revocation-list.ts';
-import { fillDatabase } from '../database/fill.ts';
+import { fillDatabase, recordsFor } from '../database/fill.ts';
 import { journalFileOf, untilJournaled } from '../database/journal-file.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
 import { createNode, programIn } from '../load/akamu.ts';
@@ -64,8 +64,7 @@ async function runJournal(
     print(`filling two databases with ${entries} certificates`);
     const backup = join(testbed.directory, 'backup.db');
     copyFileSync(node.databaseFile, backup);
-    // Three records for each certificate, and an account for every hundred.
-    const fill = { count: 3 * entries + Math.ceil(entries / 100), seed: 1, hash: hashOf(node) };
+    const fill = { count: recordsFor(entries), seed: 1, hash: hashOf(node) };
     fillDatabase({ ...fill, file: backup });
     fillDatabase({ ...fill, file: node.databaseFile, isRevoked: true });
     if (before !== undefined) {

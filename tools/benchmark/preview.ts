@@ -2,7 +2,7 @@
 // Invariant: everything is measured from outside a real server process with an SQLite database.
 
 import { UI } from '../../server/console/paths.ts';
-import { fillDatabase } from '../database/fill.ts';
+import { fillDatabase, recordsFor } from '../database/fill.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
 import { createNode } from '../load/akamu.ts';
 import { runAkamu } from '../rig/akamu-command.ts';
@@ -48,8 +48,7 @@ async function runPreview(options: PreviewOptions, print: (line: string) => void
     const node = await createNode(testbed, 'preview');
     await issueOnce(testbed, node);
     print(`filling a database with ${records} certificates`);
-    // Three records for each certificate, and an account for every hundred.
-    const count = 3 * records + Math.ceil(records / 100);
+    const count = recordsFor(records);
     fillDatabase({ file: node.databaseFile, count, seed: 1, hash: hashOf(node) });
     await node.start();
     return await measure(node, rounds).finally(() => node.stop());

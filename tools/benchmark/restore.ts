@@ -7,7 +7,7 @@ import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { createOn } from '../../server/features/certificates/queries/testing/databases.ts';
-import { fillDatabase } from '../database/fill.ts';
+import { fillDatabase, recordsFor } from '../database/fill.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
 import { createNode, programIn } from '../load/akamu.ts';
 import { type AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
@@ -51,7 +51,6 @@ interface RestoreResult {
   readonly builds: readonly Costs[];
 }
 
-const RECORDS_PER_CERTIFICATE = 3;
 const SAMPLE_MS = 100;
 
 async function runRestore(
@@ -66,7 +65,7 @@ async function runRestore(
     const program = programs.at(-1)!;
     const node = await createNode(testbed, 'node', { program });
     await issueOnce(testbed, node);
-    const count = certificates * RECORDS_PER_CERTIFICATE;
+    const count = recordsFor(certificates);
     fillDatabase({ file: node.databaseFile, count, seed: 1, hash: hashOf(node) });
     const file = join(testbed.directory, 'akamu.backup');
     await measureCommand([program, 'backup', file, '--config', node.configFile]);

@@ -20,6 +20,11 @@ export interface FillOptions extends Omit<PopulationOptions, 'models' | 'nowMs'>
 const CACHE_KIB = 400_000;
 const KINDS = ['account', 'authorization', 'order', 'certificate'] as const;
 
+/** Three records for each certificate, and an account for every hundred. */
+export function recordsFor(certificates: number): number {
+  return 3 * certificates + Math.ceil(certificates / 100);
+}
+
 /** Adds records modelled on the existing ones; the file must hold one of each kind. */
 export function fillDatabase({ file, hash, ...population }: FillOptions): void {
   const database = connectSqlite(file);

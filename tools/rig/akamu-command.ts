@@ -1,4 +1,4 @@
-// Runs an `akamu` command of this build in a child process.
+// Runs an `akamu` command in a child process.
 
 import { execFile } from 'node:child_process';
 import { ENTRY_POINT } from './akamu-process.ts';
@@ -11,8 +11,9 @@ export function runAkamu(
   args: readonly string[],
   cwd: string,
   nodeArguments: readonly string[] = [],
+  program: string = ENTRY_POINT,
 ): Promise<string> {
-  const all = [...nodeArguments, ENTRY_POINT, ...args];
+  const all = [...nodeArguments, program, ...args];
   const options = { cwd, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' } as const;
   return new Promise((resolve, reject) => {
     execFile(process.execPath, all, options, (error, stdout, stderr) => {
