@@ -36,7 +36,7 @@ function shell(line: string): ProgramRun {
 
 test('a reader that closes the pipe early is not an error', () => {
   const { stdout, stderr } = shell('{ akamu --help; echo "code $?" >&2; } | head -1');
-  assert.equal([stdout, stderr], ['Usage: akamu [options] [command]\n', 'code 0\n']);
+  assert.equal([stdout, stderr], ['Usage: akamu [options] <command>\n', 'code 0\n']);
 });
 
 test('watching the status ends when the output pipe closes', async () => {

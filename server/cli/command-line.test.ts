@@ -155,7 +155,7 @@ test('an incomplete option is reported', async () => {
     await usageError('serve', '-c', 'a', '--config', 'b'),
     '--config was given more than once [serve]',
   );
-  assert.match(await usageError('serve', 'akamu.toml'), /^too many arguments.*: akamu.toml/);
+  assert.match(await usageError('serve', 'akamu.toml'), /^unexpected argument "akamu.toml"/);
 });
 
 test('arguments cannot inject terminal escape sequences', async () => {
@@ -224,12 +224,9 @@ test('options with the same name agree on whether they take a value', () => {
 });
 
 test('a missing positional argument is reported', async () => {
-  assert.match(
-    await usageError('node', 'remove'),
-    /^missing required argument 'ID': .* \[node remove\]$/,
-  );
+  assert.match(await usageError('node', 'remove'), /^ID is missing: .* \[node remove\]$/);
   assert.match(await usageError('node', 'remove', '--config', 'x'), "required argument 'ID'");
-  assert.match(await usageError('node', 'remove', 'a', 'b'), 'too many arguments');
+  assert.match(await usageError('node', 'remove', 'a', 'b'), 'unexpected argument "b"');
   assert.match(await usageError('node', 'remove', '-x'), 'unknown option "-x"');
   assert.match(await usageError('revoke', ''), 'SERIAL is empty: Serial number in hex');
   assert.match(await usageError(''), 'unknown command ""');

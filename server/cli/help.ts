@@ -33,7 +33,7 @@ export async function helpText(
     for (const each of commandsBelow(words, commands))
       parser.addCommand(parser.createCommand(each.words.join(' ')).summary(each.summary));
   }
-  return parser.helpInformation() + FOOTER;
+  return parser.usage('[options] <command>').helpInformation() + FOOTER;
 }
 
 /** One line for each first word in a group: its summary, or its subcommands if it has several. */

@@ -4,7 +4,7 @@
 
 import type { CommanderError, Command as Parser } from 'commander';
 import { ExplainedError } from '../../core/lib/explanation.ts';
-import { sanitizeLine } from '../../io/printable.ts';
+import { quote, sanitizeLine } from '../../io/printable.ts';
 import type { Argument, Command, Option, OptionValues } from './command.ts';
 import { HELP, VERSION } from './options.ts';
 
@@ -15,6 +15,7 @@ export async function createParser(words: readonly string[], command?: Command):
   const commander = await import('commander');
   const parser = new commander.Command(['akamu', ...words].join(' '))
     .helpCommand(false)
+    .allowExcessArguments()
     .helpOption(flagsOf(HELP), HELP.doc)
     .configureOutput({ outputError: () => {} })
     .exitOverride((error) => {
@@ -52,6 +53,8 @@ export async function parseArguments(
   const separator = operands.some((each) => each.startsWith('-')) ? ['--'] : [];
   const { args } = parser.parse([...options, ...separator, ...operands], { from: 'user' });
   const { argument } = command;
+  const extra = argument?.isList ? undefined : args[argument ? 1 : 0];
+  if (extra !== undefined) throw new ExplainedError(`unexpected argument ${quote(extra)}`);
   if (argument === undefined || args.length === 0) return values;
   if (args.includes('')) throw new ExplainedError(`${argument.name} is empty: ${argument.doc}`);
   return values.set(argument.name, args.join('\0'));
@@ -62,8 +65,8 @@ function flagsOf({ name, short, value }: Option): string {
 }
 
 function explain({ code, message }: CommanderError, argument?: Argument): ExplainedError {
+  if (code === 'commander.missingArgument')
+    return new ExplainedError(`${argument!.name} is missing: ${argument!.doc}`);
   const text = message.replace('error: ', '').replaceAll('\n', ' ');
-  const problem = sanitizeLine(text, MAX_ERROR_LENGTH);
-  const isMissing = code === 'commander.missingArgument';
-  return new ExplainedError(isMissing ? `${problem}: ${argument!.doc}` : problem);
+  return new ExplainedError(sanitizeLine(text, MAX_ERROR_LENGTH));
 }

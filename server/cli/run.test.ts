@@ -100,7 +100,7 @@ akamu config check: error: unknown option "--jsno"; did you mean "--json"?
 test('a typo with a suggestion gets no list of commands', async () => {
   assert.is(
     (await akamu(['cret', 'list'])).err,
-    `Usage: akamu [options] [command]
+    `Usage: akamu [options] <command>
 Help:  akamu --help
 
 akamu: error: unknown command "cret"; did you mean "cert"?
@@ -317,7 +317,7 @@ test('help shows every command and every option, within 80 columns', async () =>
   }
   assert.match(
     (await akamu(['config', '--help'])).out,
-    'Usage: akamu config [options] [command]\n',
+    'Usage: akamu config [options] <command>\n',
   );
 });
 
