@@ -2,8 +2,9 @@
 // Invariant: everything else in the file stays, although UTF-16 becomes UTF-8.
 
 import { isUtf8 } from 'node:buffer';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { scanPem } from '../../core/lib/pem.ts';
-import { decodeText, readFileBytes, textDecoderFor } from '../files/operator-file.ts';
+import { decodeText, readFileBytes } from '../files/operator-file.ts';
 import { type DerKind, knownDer, splitDerValues } from './der-kind.ts';
 import { fromPem, toPem } from './pem.ts';
 
@@ -68,7 +69,7 @@ export function withParts(
 
 /** The text around the blocks may be in any code page. Latin-1 keeps its bytes. */
 function isEightBit(bytes: Uint8Array): boolean {
-  return textDecoderFor(bytes).encoding === 'utf-8' && !isUtf8(bytes);
+  return !getBOMEncoding(bytes)?.startsWith('utf-16') && !isUtf8(bytes);
 }
 
 function derPart(der: Uint8Array): Part {
