@@ -3,7 +3,7 @@
 // Invariant: the more certificates a search has read in vain, the longer the next one waits.
 
 import type { Draft } from '../../../../core/crdt/record.ts';
-import { holderOf } from '../../../../core/features/acme/records/certificate-holder.ts';
+import { holderOf, OID } from '../../../../core/features/acme/records/certificate-holder.ts';
 import { enrollmentOf } from '../../../../core/features/acme/records/enrolled.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
@@ -89,5 +89,7 @@ async function findExample(reader: Reader, nowMs: number) {
 function wouldLoseClientAuth(record: Draft): boolean {
   const { profile = MTC_PROFILE, identifiers, der } = certificateSpec(record);
   if (profile !== MTC_PROFILE || enrollmentOf(record) || identifiers.some(isDevice)) return false;
+  // Parsing takes far longer than this search, which rules out nearly every certificate.
+  if (!Buffer.from(der, 'base64').includes(OID.clientAuth, 'hex')) return false;
   return CERTIFICATE.read(record, 'status') !== 'revoked' && holderOf(der).isClient;
 }
