@@ -13,6 +13,8 @@ import { OperatorError } from '../operator-error.ts';
 
 /** Far larger than any hand-written file, or than the roots of all public CAs. */
 export const MAX_FILE_BYTES: number = 1 << 20;
+/** Shared, because a command may read its secret for each of thousands of requests. */
+const READ_BUFFER = Buffer.allocUnsafeSlow(MAX_FILE_BYTES + 1);
 const STDIN = 0;
 const PAUSE_MS = 5;
 /** Pipes passed by a shell, as in `--config <(envsubst < file)`, which already have a writer. */
@@ -91,11 +93,10 @@ export function textDecoderFor(head: Uint8Array): TextDecoder {
 
 /** Throws FileError if it is too large, or a system error. */
 export function readOpenFile(file: string, descriptor: number): Uint8Array {
-  const buffer = Buffer.alloc(MAX_FILE_BYTES + 1);
   let filled = 0;
-  while (filled < buffer.length) {
-    const read = readMore(descriptor, buffer.subarray(filled));
-    if (read === 0) return buffer.subarray(0, filled);
+  while (filled < READ_BUFFER.length) {
+    const read = readMore(descriptor, READ_BUFFER.subarray(filled));
+    if (read === 0) return Buffer.from(READ_BUFFER.subarray(0, filled));
     filled += read;
   }
   throw new FileError(

@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { assertBudgetIsRestored } from '../testing/budget.ts';
 import { withFakeTimers } from '../testing/fake-timers.ts';
-import { ReaderOnDemand } from './reader.ts';
+import { MAX_WAITING, ReaderOnDemand } from './reader.ts';
 
 test('after any queries, the whole queue is free, and an idle reader closes its connection', () =>
   withFakeTimers((timers) =>
@@ -34,7 +34,7 @@ test('after any queries, the whole queue is free, and an idle reader closes its 
         1_000,
       );
       return {
-        limit: 32,
+        limit: MAX_WAITING,
         running: 1,
         refusal: /too many/,
         start: (shape) => {

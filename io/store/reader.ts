@@ -22,8 +22,8 @@ export interface Reader {
   close(): Promise<void>;
 }
 
-/** Several tabs and scripts may query at once; beyond this, callers are told to retry. */
-const MAX_WAITING = 32;
+/** A bulk revocation, tabs and scripts may query at once; beyond this, callers are told to retry. */
+export const MAX_WAITING = 96;
 const IDLE_MS = 60_000;
 
 /** Runs queries one at a time. Rejects with a `StoreError`. */

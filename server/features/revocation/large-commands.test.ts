@@ -13,6 +13,7 @@ import { RECALL_PAGE } from '../../../core/features/revocation/recall.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { done, refusal } from '../../../core/runtime/result.ts';
 import { buildCrl } from '../../../io/pki/x509/crl.ts';
+import { MAX_WAITING } from '../../../io/store/reader.ts';
 import { withStub } from '../../../io/testing/builtin-stub.ts';
 import {
   assertSameList,
@@ -280,6 +281,11 @@ test('a revocation of many certificates reuses its connections', async () => {
   // The searches before it have connections of their own.
   assert.ok(connections >= AT_ONCE && connections < 4 * AT_ONCE, `${connections} connections`);
   await assertOnCrl(serials);
+});
+
+test("a revocation by filter leaves room in the server's queue of searches", () => {
+  // Each response searches for the holder and for the same key, and leaves out what was refused.
+  assert.ok(2 * AT_ONCE < MAX_WAITING);
 });
 
 test.run();
