@@ -3,9 +3,6 @@
 
 import './host/require-node.ts';
 import { useCompileCache } from './host/compile-cache.ts';
-import { restartWithMemoryLimits } from './host/memory-limits.ts';
-
-restartWithMemoryLimits();
 
 // This comes early, because loading the program takes seconds on a busy host.
 if (process.pid === 1) (await import('./host/signals.ts')).emulateDefaultSignals();

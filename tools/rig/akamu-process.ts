@@ -3,8 +3,9 @@
 
 import { execFile, execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { findPackageJSON } from 'node:module';
 import { basename, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parse, stringify } from 'smol-toml';
 import { getText } from './connection.ts';
 import { freeStablePort, freeStablePorts } from './ports.ts';
@@ -205,13 +206,10 @@ export class AkamuProcess extends ServerProcess {
     const { program = ENTRY_POINT, clock } = this.#options;
     // Release 0.10 has no version.txt and no `ca create`, and creates its CAs at the first start.
     if (program === ENTRY_POINT || existsSync(join(program, '../version.txt'))) this.createCas();
-    super.launch([
-      ...(program === ENTRY_POINT ? [] : heapFlagsOf(program)),
-      ...(clock?.nodeArguments ?? []),
-      ...nodeArguments,
-      ...profilingFlags(basename(this.directory)),
-      program,
-    ]);
+    const { flags, environment } = memoryLimitsOf(program);
+    const profiling = profilingFlags(basename(this.directory));
+    const all = [...flags, ...(clock?.nodeArguments ?? []), ...nodeArguments, ...profiling];
+    super.launch([...all, program], environment);
   }
 
   /** Starts the server and waits until it listens. A cluster node gets ready only after a sync. */
@@ -293,10 +291,16 @@ function settings(akamu: AkamuProcess, options: AkamuOptions): object {
   };
 }
 
-/** The heap limit that another build's `npm start` passes. Release 0.10 does not set its own. */
-function heapFlagsOf(program: string): readonly string[] {
-  const { scripts } = JSON.parse(readFileSync(join(program, '../../../package.json'), 'utf8'));
-  return /--max-semi-space-size=\d+/.exec(scripts.start) ?? [];
+/** The limits with which a build's `npm start` runs the server. */
+export function memoryLimitsOf(program: string): {
+  readonly flags: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+} {
+  const manifest = findPackageJSON(pathToFileURL(program))!;
+  const { start } = JSON.parse(readFileSync(manifest, 'utf8')).scripts;
+  const [, arenas] = /MALLOC_ARENA_MAX=(\d+)/.exec(start) ?? [];
+  const flags = /--max-semi-space-size=\d+/.exec(start) ?? [];
+  return { flags, environment: arenas ? { MALLOC_ARENA_MAX: arenas } : {} };
 }
 
 /** Node.js flags by the name of a node's directory: AKAMU_BENCH_NODE_FLAGS="joiner=--cpu-prof". */

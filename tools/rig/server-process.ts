@@ -85,14 +85,14 @@ export class ServerProcess {
   }
 
   /** Starts the server without waiting. */
-  launch(firstArguments: readonly string[] = []): void {
+  launch(firstArguments: readonly string[] = [], environment: NodeJS.ProcessEnv = {}): void {
     const { name, command, args, cwd, env, logFile } = this.#launch;
     if (this.isRunning) throw new Error(`${name} is already running`);
     this.#hasEndedEarlier = this.hasEndedByItself;
     const log = openSync(logFile, 'a');
     const child = spawn(command, [...firstArguments, ...args], {
       stdio: ['ignore', log, log],
-      env: { ...process.env, ...env },
+      env: { ...environment, ...process.env, ...env },
       cwd,
       uid: this.uid,
     });

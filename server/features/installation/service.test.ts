@@ -121,7 +121,7 @@ test('the node moves to the service, with its write-ahead log and its votes', as
   );
   assert.match(
     unit(),
-    'ExecStart=/usr/bin/node --enable-source-maps /usr/lib/akamu/dist/server/main.js serve',
+    'ExecStart=/usr/bin/node --enable-source-maps --max-semi-space-size=4 /usr/lib/akamu/dist/server/main.js serve',
   );
 });
 
@@ -223,7 +223,7 @@ test('a second run changes no file, and reloads systemd if it is running', async
 test('a unit that an earlier installation wrote gets the current options', async () => {
   await install();
   const current = unit();
-  const earlier = current.replace('--enable-source-maps', '$& --max-semi-space-size=16');
+  const earlier = current.replace('size=4', 'size=16').replace(/.*MALLOC_ARENA_MAX.*\n/, '');
   assert.is.not(earlier, current);
   put({ [`${root}/etc/systemd/system/akamu.service`]: earlier });
   await install({ failing: /^useradd/ });
