@@ -105,6 +105,12 @@ testEachDriver('SQLite copies the rows of a current backup, and only reads it', 
   assert.ok(bytes.equals(readFileSync(backup)), 'the backup must not change');
 });
 
+testEachDriver('columns that were damaged before the backup are derived again', async (target) => {
+  const damage = "UPDATE records SET state = 'wrong', expires_ms = 5 WHERE id IN ('a7', 'a999')";
+  await target.restore(await backupWith(damage));
+  assertWhole(target.file);
+});
+
 testEachDriver('a copy reports every page, and writes none to the WAL', async ({ file, store }) => {
   const reports: unknown[] = [];
   await readBackup(await backupWith(), (backup) =>

@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import type { Selection } from '../../core/crdt/columns.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { recordToRow } from './changes.ts';
-import { type FoundRow, rowToRecord } from './row.ts';
+import { type FoundRow, type Row, rowToRecord } from './row.ts';
 import type { Store } from './store.ts';
 
 /** The database that a copy reads from. */
@@ -15,8 +15,8 @@ export interface Source {
   /** The next record kind after this one, in the database's sort order. */
   kindAfter(kind: string): Promise<string | undefined>;
   select(selection: Selection): Promise<FoundRow[]>;
-  /** Its SQLite file, if the columns and search terms in it can be copied instead of derived. */
-  copyableFile?(): string | undefined;
+  /** Its SQLite file, if the rows and search terms in it can be copied instead of derived. */
+  copyable?(): { readonly file: string; has(row: Row): boolean } | undefined;
 }
 
 export const COUNT_RECORDS = 'SELECT count(*) FROM records';
@@ -41,8 +41,8 @@ export async function copyRecords(
 ): Promise<number> {
   const mark = await backupFingerprint(source);
   await target.commit({ records: [], forget: [], meta: new Map([[UNFINISHED, mark]]) });
-  const file = target.beginBulk && source.copyableFile?.();
-  let written = target.beginBulk?.(file);
+  const copied = target.beginBulk && source.copyable?.();
+  let written = target.beginBulk?.(copied?.file);
   // A write is awaited only once the next page is ready, so it may fail before that.
   written?.catch(() => {});
   let count = 0;
@@ -50,15 +50,15 @@ export async function copyRecords(
   while (kind !== undefined) {
     let page = await source.select({ kind, limit: PAGE_RECORDS });
     while (page.length > 0) {
-      const records = page.map((row) => rowToRecord(...row));
-      if (file === undefined) {
+      // While SQLite copies the file in its own thread, this one looks for damaged columns in it.
+      const records = page
+        .map((row) => rowToRecord(...row))
+        .filter((record) => !copied?.has(recordToRow(schema, record)));
+      if (records.length > 0) {
         const previous = written;
         written = target.commit({ records, forget: [], meta: new Map() });
         written.catch(() => {});
         await previous;
-      } else {
-        // While SQLite copies the file in its own thread, this one checks it as a commit would.
-        for (const record of records) recordToRow(schema, record);
       }
       count += page.length;
       onCopied?.(count);

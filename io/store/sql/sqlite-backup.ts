@@ -14,7 +14,7 @@ import { syncDirectory, syncInode } from '../../files/sync.ts';
 import { OperatorError } from '../../operator-error.ts';
 import type { Progress } from '../../progress.ts';
 import { type Source, UNFINISHED } from '../copy.ts';
-import { type Cell, type FoundRow, rowToRecord } from '../row.ts';
+import { type Cell, type FoundRow, type Row, rowToRecord } from '../row.ts';
 import { type Store, StoreError } from '../store.ts';
 import { appendChecksum, hasChecksum, matchesChecksum } from './backup-checksum.ts';
 import { MIGRATIONS } from './schema.ts';
@@ -236,6 +236,10 @@ function backupIn(database: SqliteConnection, file: string): Backup {
   const byKey = database.prepare(
     'SELECT kind, id, origin, seq, fields FROM records WHERE kind = ? AND id = ?',
   );
+  const byColumns = database.prepare(`SELECT 1 FROM records WHERE kind = ? AND id = ?
+    AND owner IS ? AND name IS ? AND state IS ? AND expires_ms IS ?`);
+  const has = ([kind, id, , , owner, name, state, expiresMs]: Row): boolean =>
+    byColumns.get(kind, id, owner, name, state, expiresMs) !== undefined;
   const sealed = valueIn(database, 'sealed_files');
   const createdMs = valueIn(database, 'backup_info');
   const path = resolve(file);
@@ -244,7 +248,7 @@ function backupIn(database: SqliteConnection, file: string): Backup {
   return {
     file,
     // The next backup may have replaced the file since it was verified.
-    copyableFile: () => (isCopyable && inodeOf(path) === inode ? path : undefined),
+    copyable: () => (isCopyable && inodeOf(path) === inode ? { file: path, has } : undefined),
     sealed: sealed === undefined ? undefined : Buffer.from(String(sealed), 'base64'),
     createdMs: createdMs === undefined ? undefined : Number(createdMs),
     hasChecksum: hasChecksum(file),
