@@ -137,15 +137,18 @@ export class Acknowledgements {
   flush(monoMs: number, out: Effects): void {
     if (this.#waiting.size === 0) return;
     const reachable = this.#reachable;
-    const able = reachable.filter((peer) => this.isStrict || !this.#isDownloading(peer, monoMs));
+    const candidates = reachable.filter(
+      (peer) => this.isStrict || !this.#isDownloading(peer, monoMs),
+    );
     for (const [request, { sinceMonoMs }] of this.#waiting) {
       if (reachable.length === 0) this.#giveUp(request, 'no peer is reachable', monoMs, out);
-      else if (able.length === 0) this.#giveUp(request, 'peers are still downloading', monoMs, out);
+      else if (candidates.length === 0)
+        this.#giveUp(request, 'peers are still downloading', monoMs, out);
       else if (monoMs >= sinceMonoMs + LIMITS.acknowledgeMs)
         this.#giveUp(request, 'no peer confirmed the write in time', monoMs, out);
       else {
         if (monoMs >= this.#retryMonoMs(sinceMonoMs)) this.#pushToAll(reachable, monoMs, out);
-        else this.#pushToOne(able, monoMs, out);
+        else this.#pushToOne(candidates, monoMs, out);
         break;
       }
     }

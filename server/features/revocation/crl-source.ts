@@ -1,7 +1,7 @@
 // Builds CRLs from the entries that core/features/revocation/crl-entries.ts selects. An issuer's first
 // CRL scans the database. Later ones read only the serial numbers that have changed or expired.
-// Invariant: a CRL has the same bytes as after a scan. That needs a new source for each boot of the
-// core, which hears of each commit before the core does. No commit makes a revoked certificate valid.
+// Invariant: a CRL has the same bytes as after a scan. So each start of the core needs a new source,
+// and `noteCommit` must run before the core sees a commit. No commit makes a revoked certificate valid.
 
 import type { RecordKey, StoredRecord } from '../../../core/crdt/record.ts';
 import type { BuiltCrl, CrlOrder } from '../../../core/features/acme/effects.ts';
@@ -21,7 +21,7 @@ import { canShowRevocation } from './revocation-cache.ts';
 type Database = Pick<Store, 'select' | 'load'>;
 
 /** The entries of an issuer's last CRL. */
-interface List {
+interface CachedCrl {
   /** The issuer's other IDs, and the intermediates that it has revoked. */
   readonly scope: string;
   readonly expiresAfterMs: number;
@@ -38,7 +38,7 @@ export class CrlSource {
   readonly #database: Database;
   readonly #pageEntries: number;
   /** By issuer. */
-  readonly #lists = new Map<string, List>();
+  readonly #cached = new Map<string, CachedCrl>();
 
   constructor(database: Database, pageEntries = 1000) {
     this.#database = database;
@@ -47,9 +47,9 @@ export class CrlSource {
 
   noteCommit({ records, forget }: Pick<Batch, 'records' | 'forget'>): void {
     const keys = [...records.filter(showsRevocation), ...forget].filter(canShowRevocation);
-    for (const [ca, { changed }] of this.#lists) {
+    for (const [ca, { changed }] of this.#cached) {
       for (const { id } of keys) changed.add(id);
-      if (changed.size > MAX_CHANGES) this.#lists.delete(ca);
+      if (changed.size > MAX_CHANGES) this.#cached.delete(ca);
     }
   }
 
@@ -58,12 +58,12 @@ export class CrlSource {
     // An imported CRL may have listed the same intermediates.
     for (const { serial } of authority.revokedCas) scan.listed.add(serial);
     const scope = JSON.stringify([order.aliases, ...scan.listed]);
-    const list: List = { scope, expiresAfterMs: scan.expiresAfterMs, changed: new Set() };
-    const last = this.#lists.get(order.ca);
-    this.#lists.set(order.ca, list);
-    const due = last && dueSerials(last, list);
-    list.pages = await (due ? this.#update(last.pages!, due, scan) : this.#scan(scan));
-    const batches = [encodeEntries(authority.revokedCas), ...list.pages.map(({ der }) => der)];
+    const crl: CachedCrl = { scope, expiresAfterMs: scan.expiresAfterMs, changed: new Set() };
+    const last = this.#cached.get(order.ca);
+    this.#cached.set(order.ca, crl);
+    const due = last && serialsToReload(last, crl);
+    crl.pages = await (due ? this.#update(last.pages!, due, scan) : this.#scan(scan));
+    const batches = [encodeEntries(authority.revokedCas), ...crl.pages.map(({ der }) => der)];
     const { tag, thisUpdateMs, nextUpdateMs } = order;
     const number = (BigInt(order.number) << 32n) | BigInt(tag);
     const der = await authority.crl({ number, thisUpdateMs, nextUpdateMs, revoked: { batches } });
@@ -97,8 +97,11 @@ export class CrlSource {
   }
 }
 
-/** The serial numbers in which two lists can differ. Undefined if the next one needs a scan. */
-function dueSerials(last: List, { scope, expiresAfterMs }: List): readonly string[] | undefined {
+/** The serial numbers in which two CRLs can differ. Undefined if the next one needs a scan. */
+function serialsToReload(
+  last: CachedCrl,
+  { scope, expiresAfterMs }: CachedCrl,
+): readonly string[] | undefined {
   // A clock that was ahead has dropped entries that must return.
   if (!last.pages || last.scope !== scope || last.expiresAfterMs > expiresAfterMs) return undefined;
   const due = new Set(last.changed);

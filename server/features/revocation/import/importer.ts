@@ -22,7 +22,7 @@ type Batch = (Entry & { readonly file: string })[];
 /** `crl` is in base64. `parsed` is undefined if it is malformed. */
 type CrlFile = { readonly file: string; readonly crl: string; readonly parsed: AnyCrl | undefined };
 
-/** Half the bytes of a delta, because a record is larger than its certificate. */
+/** Half of a gossip delta's 512 KiB, because a record is larger than its certificate. */
 export const MAX_BATCH_LENGTH = 256 * 1024;
 
 export class Importer {
