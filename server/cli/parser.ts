@@ -66,7 +66,7 @@ function flagsOf({ name, short, value }: Option): string {
 
 function explain({ code, message }: CommanderError, argument?: Argument): ExplainedError {
   if (code === 'commander.missingArgument')
-    return new ExplainedError(`${argument!.name} is missing: ${argument!.doc}`);
+    return new ExplainedError(`missing argument ${argument!.name}: ${argument!.doc}`);
   const text = message.replace('error: ', '').replaceAll('\n', ' ');
   return new ExplainedError(sanitizeLine(text, MAX_ERROR_LENGTH));
 }

@@ -56,7 +56,7 @@ test("before the first operator, only commands with this node's secret work, exc
 
 test('errors are reported before the server is contacted, or come with a fix', async () => {
   const wrong: [args: string[], code: number, said: RegExp][] = [
-    [['operator', 'create'], 2, /NAME is missing/],
+    [['operator', 'create'], 2, /missing argument NAME/],
     [
       ['operator', 'create', 'x', '--role', 'root'],
       2,

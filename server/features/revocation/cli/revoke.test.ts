@@ -55,7 +55,7 @@ async function importLines(...lines: string[]): Promise<readonly string[]> {
 
 test('invalid values are usage errors that list the valid ones', async () => {
   const wrong: [args: string[], said: RegExp][] = [
-    [['revoke'], /SERIAL is missing: Serial number in hex/],
+    [['revoke'], /missing argument SERIAL: Serial number in hex/],
     [['revoke', 'xyz'], /SERIAL must be a hex number of at most 20 bytes; .* openssl x509 -serial/],
     [['revoke', 'ab'.repeat(21)], /SERIAL must be a hex/],
     [['revoke', 'ab', '--reason', 'keycompromized'], /did you mean keyCompromise\?/],
@@ -73,7 +73,7 @@ test('invalid values are usage errors that list the valid ones', async () => {
     [['account', 'deactivate'], /'ID': Account ID \(the last part of the account URL\)/],
     [['account', 'deactivated', 'x'], /did you mean "deactivate"\?/],
     [['eab'], /akamu eab: error: missing command/],
-    [['eab', 'revoke'], /KID is missing/],
+    [['eab', 'revoke'], /missing argument KID/],
   ];
   for (const [args, expected] of wrong) {
     const { code, err, out } = await akamu(...args);
