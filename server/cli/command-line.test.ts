@@ -225,7 +225,7 @@ test('options with the same name agree on whether they take a value', () => {
 
 test('a missing positional argument is reported', async () => {
   assert.match(await usageError('node', 'remove'), /^missing argument ID: .* \[node remove\]$/);
-  assert.match(await usageError('node', 'remove', '--config', 'x'), "required argument 'ID'");
+  assert.match(await usageError('node', 'remove', '--config', 'x'), 'missing argument ID');
   assert.match(await usageError('node', 'remove', 'a', 'b'), 'unexpected argument "b"');
   assert.match(await usageError('node', 'remove', '-x'), 'unknown option "-x"');
   assert.match(await usageError('revoke', ''), 'SERIAL is empty: Serial number in hex');

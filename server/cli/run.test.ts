@@ -72,7 +72,7 @@ test('an option without effect gets a warning before the command needs a node', 
 
 test('errors are wrapped on a terminal only, and a command to copy stays on one line', async () => {
   const missing = ['cert', 'sign', 'a rather long name of a file that does not exist.csr'];
-  for (const args of [missing, ['revoke', 'xyz'], ['cert', 'list', 'ab'.repeat(16)]]) {
+  for (const args of [missing, ['revoke', 'xyz'], ['cert', 'list', 'ab'.repeat(20)]]) {
     const [piped, shown] = [await runCommand(args), await runCommand(args, { isTerminal: true })];
     assert.match(piped.err, /.{81}/);
     assert.not.match(shown.err, /.{81}/);
@@ -113,7 +113,7 @@ test('a missing or unknown command prints the available commands, followed by th
   assert.equal([alone.code, alone.out], [2, '']);
   assert.match(
     alone.err,
-    /^Usage: akamu \[options\] \[command\]\n[\s\S]*\n\nakamu: error: missing command\n$/,
+    /^Usage: akamu \[options\] <command>\n[\s\S]*\n\nakamu: error: missing command\n$/,
   );
   assert.match(alone.err, (await akamu(['--help'])).out.trim());
   const half = await akamu(['node', 'drop']);

@@ -20,7 +20,7 @@ for (const [file, pattern] of Object.entries(STARTS)) {
   test(`${file} starts a server with the same memory limits as the benchmarks`, () => {
     const text = readFileSync(join(ROOT, file), 'utf8');
     const [, options = ''] = pattern.exec(text) ?? [];
-    assert.ok(options.split(/[ "]/).includes(flags[0]), `it must pass ${flags} to Node.js`);
+    assert.ok(options.split(/[ "]/).includes(flags[0]!), `it must pass ${flags} to Node.js`);
     assert.match(text, `MALLOC_ARENA_MAX=${environment['MALLOC_ARENA_MAX']}`);
   });
 }

@@ -291,14 +291,16 @@ function settings(akamu: AkamuProcess, options: AkamuOptions): object {
   };
 }
 
-/** The limits with which a build's `npm start` runs the server. */
+/** The heap limit of a build's `npm start`, and the limit on memory pools in its unit, if it has one. */
 export function memoryLimitsOf(program: string): {
   readonly flags: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
 } {
   const manifest = findPackageJSON(pathToFileURL(program))!;
   const { start } = JSON.parse(readFileSync(manifest, 'utf8')).scripts;
-  const [, arenas] = /MALLOC_ARENA_MAX=(\d+)/.exec(start) ?? [];
+  const unitFile = join(manifest, '../deploy/akamu.service');
+  const unit = existsSync(unitFile) ? readFileSync(unitFile, 'utf8') : '';
+  const [, arenas] = /MALLOC_ARENA_MAX=(\d+)/.exec(unit) ?? [];
   const flags = /--max-semi-space-size=\d+/.exec(start) ?? [];
   return { flags, environment: arenas ? { MALLOC_ARENA_MAX: arenas } : {} };
 }

@@ -70,7 +70,7 @@ test('invalid values are usage errors that list the valid ones', async () => {
     [['cert', 'revoke', '--without-certificate', '--ca', 'default', '--yes'], /needs a serial/],
     [['cert', 'revoke', 'ab', '--without-certificate', '--name', 'a'], /not both/],
     [['cert', 'revoke', 'ann'], /akamu cert revoke --exact-name ann/],
-    [['account', 'deactivate'], /'ID': Account ID \(the last part of the account URL\)/],
+    [['account', 'deactivate'], /argument ID: Account ID \(the last part of the account URL\)/],
     [['account', 'deactivated', 'x'], /did you mean "deactivate"\?/],
     [['eab'], /akamu eab: error: missing command/],
     [['eab', 'revoke'], /missing argument KID/],
