@@ -3,10 +3,11 @@
 // is bounded, and an interrupted copy is marked as unfinished.
 
 import { hash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import type { Selection } from '../../core/crdt/columns.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { recordToRow } from './changes.ts';
-import { type FoundRow, type Row, rowToRecord } from './row.ts';
+import { type Cell, type FoundRow, rowToRecord } from './row.ts';
 import type { Store } from './store.ts';
 
 /** The database that a copy reads from. */
@@ -16,8 +17,11 @@ export interface Source {
   kindAfter(kind: string): Promise<string | undefined>;
   select(selection: Selection): Promise<FoundRow[]>;
   /** Its SQLite file, if the rows and search terms in it can be copied instead of derived. */
-  copyable?(): { readonly file: string; has(row: Row): boolean } | undefined;
+  copyable?(): { readonly file: string; readonly pages: Iterable<CopiedRow[]> } | undefined;
 }
+
+/** A row from a copyable file also has its owner, name, state and expiry. */
+export type CopiedRow = [...FoundRow, ...Cell[]];
 
 export const COUNT_RECORDS = 'SELECT count(*) FROM records';
 
@@ -46,29 +50,35 @@ export async function copyRecords(
   // A write is awaited only once the next page is ready, so it may fail before that.
   written?.catch(() => {});
   let count = 0;
-  let kind = await source.kindAfter('');
-  while (kind !== undefined) {
-    let page = await source.select({ kind, limit: PAGE_RECORDS });
-    while (page.length > 0) {
-      // While SQLite copies the file in its own thread, this one looks for damaged columns in it.
-      const records = page
-        .map((row) => rowToRecord(...row))
-        .filter((record) => !copied?.has(recordToRow(schema, record)));
-      if (records.length > 0) {
-        const previous = written;
-        written = target.commit({ records, forget: [], meta: new Map() });
-        written.catch(() => {});
-        await previous;
-      }
-      count += page.length;
-      onCopied?.(count);
-      page = await source.select({ kind, limit: PAGE_RECORDS, afterId: page.at(-1)![1] });
+  for await (const page of copied?.pages ?? pagesOf(source)) {
+    // While SQLite copies the file in its own thread, this one looks for damaged columns in it.
+    const records = page.flatMap(([kind, id, origin, seq, fields, ...columns]) => {
+      const record = rowToRecord(kind, id, origin, seq, fields);
+      const expected = copied && recordToRow(schema, record).slice(4, 8);
+      return isDeepStrictEqual(columns, expected) ? [] : record;
+    });
+    if (records.length > 0) {
+      const previous = written;
+      written = target.commit({ records, forget: [], meta: new Map() });
+      written.catch(() => {});
+      await previous;
     }
-    kind = await source.kindAfter(kind);
+    count += page.length;
+    onCopied?.(count);
   }
   await written;
   await target.endBulk?.();
   return count;
+}
+
+async function* pagesOf(source: Source): AsyncGenerator<CopiedRow[]> {
+  for (let kind = await source.kindAfter(''); kind; kind = await source.kindAfter(kind)) {
+    let page = await source.select({ kind, limit: PAGE_RECORDS });
+    while (page.length > 0) {
+      yield page;
+      page = await source.select({ kind, limit: PAGE_RECORDS, afterId: page.at(-1)![1] });
+    }
+  }
 }
 
 /** Metadata goes last: until it is written, the copied records do not belong to any node. */

@@ -13,10 +13,11 @@ import { inheritPermissions } from '../../files/replace.ts';
 import { syncDirectory, syncInode } from '../../files/sync.ts';
 import { OperatorError } from '../../operator-error.ts';
 import type { Progress } from '../../progress.ts';
-import { type Source, UNFINISHED } from '../copy.ts';
-import { type Cell, type FoundRow, type Row, rowToRecord } from '../row.ts';
+import { type CopiedRow, PAGE_RECORDS, type Source, UNFINISHED } from '../copy.ts';
+import { type Cell, type FoundRow, rowToRecord } from '../row.ts';
 import { type Store, StoreError } from '../store.ts';
 import { appendChecksum, hasChecksum, matchesChecksum } from './backup-checksum.ts';
+import { RECORD_COLUMNS } from './conditions.ts';
 import { MIGRATIONS } from './schema.ts';
 import { connectSqlite, type SqliteConnection } from './sqlite-driver.ts';
 import { APPLICATION_ID, inodeOf, versionOf } from './sqlite-open.ts';
@@ -236,10 +237,6 @@ function backupIn(database: SqliteConnection, file: string): Backup {
   const byKey = database.prepare(
     'SELECT kind, id, origin, seq, fields FROM records WHERE kind = ? AND id = ?',
   );
-  const byColumns = database.prepare(`SELECT 1 FROM records WHERE kind = ? AND id = ?
-    AND owner IS ? AND name IS ? AND state IS ? AND expires_ms IS ?`);
-  const has = ([kind, id, , , owner, name, state, expiresMs]: Row): boolean =>
-    byColumns.get(kind, id, owner, name, state, expiresMs) !== undefined;
   const sealed = valueIn(database, 'sealed_files');
   const createdMs = valueIn(database, 'backup_info');
   const path = resolve(file);
@@ -248,7 +245,8 @@ function backupIn(database: SqliteConnection, file: string): Backup {
   return {
     file,
     // The next backup may have replaced the file since it was verified.
-    copyable: () => (isCopyable && inodeOf(path) === inode ? { file: path, has } : undefined),
+    copyable: () =>
+      isCopyable && inodeOf(path) === inode ? { file: path, pages: pagesIn(database) } : undefined,
     sealed: sealed === undefined ? undefined : Buffer.from(String(sealed), 'base64'),
     createdMs: createdMs === undefined ? undefined : Number(createdMs),
     hasChecksum: hasChecksum(file),
@@ -265,4 +263,13 @@ function backupIn(database: SqliteConnection, file: string): Backup {
       return database.prepare(sql).all(...parameters) as FoundRow[];
     },
   };
+}
+
+/** In the order of the file, which is much faster to read than that of the keys. */
+function* pagesIn(database: SqliteConnection): Generator<CopiedRow[]> {
+  const after = database.prepare(`SELECT ${RECORD_COLUMNS}, owner, name, state, expires_ms, rowid
+    FROM records WHERE rowid > ? ORDER BY rowid LIMIT ${PAGE_RECORDS}`);
+  for (let page = after.all(-Infinity); page.length > 0; page = after.all(page.at(-1)!.at(-1))) {
+    yield page.map((row) => row.slice(0, -1)) as CopiedRow[];
+  }
 }
