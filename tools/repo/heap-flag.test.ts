@@ -1,4 +1,4 @@
-// A process cannot limit its own young generation or its memory pools, so every command line that starts a server must.
+// A process cannot limit its own young generation or its memory pools, so whatever starts a server must.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

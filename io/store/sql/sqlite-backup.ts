@@ -269,7 +269,9 @@ function backupIn(database: SqliteConnection, file: string): Backup {
 function* pagesIn(database: SqliteConnection): Generator<CopiedRow[]> {
   const after = database.prepare(`SELECT ${RECORD_COLUMNS}, owner, name, state, expires_ms, rowid
     FROM records WHERE rowid > ? ORDER BY rowid LIMIT ${PAGE_RECORDS}`);
-  for (let page = after.all(-Infinity); page.length > 0; page = after.all(page.at(-1)!.at(-1))) {
+  let page = after.all(-Infinity);
+  while (page.length > 0) {
     yield page.map((row) => row.slice(0, -1)) as CopiedRow[];
+    page = after.all(Number(page.at(-1)!.at(-1)));
   }
 }
