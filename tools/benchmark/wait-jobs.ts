@@ -34,7 +34,7 @@ const COMMANDS = `ready; stats; config check; config show; reload; ca show
   account list; account show ACCOUNT; order list; order show ORDER; eab create; eab list
   recall start --name HUNDREDTH --as TURN --yes; recall list; recall end TURN
   cert revoke --name HUNDREDTH --yes; revoke SERIAL --reason keyCompromise
-  account deactivate ACCOUNT --yes; operator list; audit list; audit export FILE.audit
+  account deactivate ACCOUNT; operator list; audit list; audit export FILE.audit
   audit verify; journal held; cluster status; cluster changes --since 2020-01-01; node identity
   cluster balancer haproxy; ca renew --dry-run; ca new-root --dry-run --new-root-key FILE.root; ca csr; ca root-list`;
 
