@@ -10,12 +10,12 @@ import { fillDatabase, recordsFor } from '../database/fill.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
 import { createNode, programIn } from '../load/akamu.ts';
 import { runAkamu } from '../rig/akamu-command.ts';
-import { type AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
+import { ENTRY_POINT } from '../rig/akamu-process.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { Benchmark } from './benchmark.ts';
 import { BEFORE, databaseServer, integers, type Values } from './options.ts';
 import { figure, table } from './report.ts';
-import { timeJobs } from './wait-jobs.ts';
+import { type Subject, type Time, timeJobs } from './wait-jobs.ts';
 
 const OPTIONS = {
   sizes: integers('certificates', [1_000, 100_000], [100, 1_000_000], 'sizes of the database'),
@@ -39,6 +39,8 @@ export const waitsBenchmark: Benchmark<typeof OPTIONS, readonly Column[]> = {
   render: renderWaits,
 };
 
+/** All nodes have this directory, and so the same CA. */
+const NODE = 'node';
 const NAME_WIDTH = 44;
 
 async function runWaits(options: WaitsOptions, print: (line: string) => void) {
@@ -51,43 +53,45 @@ async function runWaits(options: WaitsOptions, print: (line: string) => void) {
   return columns;
 }
 
-/** The older build comes first, because it may not open the database after this one. */
+/** This build comes first, because its checks would report certificates that the other has issued. */
 async function measureSize(testbed: Testbed, size: number, { databaseUrl, before }: WaitsOptions) {
-  const programs = [...(before === undefined ? [] : [programIn(before)]), ENTRY_POINT];
+  const programs = [ENTRY_POINT, ...(before === undefined ? [] : [programIn(before)])];
+  const file = await backUpFilled(testbed, size);
   const database = await createOn(databaseUrl);
-  const settings = { program: programs[0], hasEst: true };
-  const model = await createNode(testbed, 'node', settings);
-  const file = await backUpFilled(testbed, model, size);
-  const node = await createNode(testbed, 'node', { ...settings, databaseUrl: database.url });
   const columns: Column[] = [];
   try {
-    const output = await node.command('restore', file);
-    if (!/restored/i.test(output)) throw new Error(output);
     for (const [turn, program] of programs.entries()) {
-      const elapsedMs: Column['elapsedMs'] = {};
-      const time = async <T>(what: string, job: () => Promise<T>): Promise<T> => {
-        // Otherwise a read would wait for the pause after the sync of the one before.
-        await sleep(LIMITS.barrierPauseMs);
-        const beganMs = performance.now();
-        const result = await job();
-        elapsedMs[what] = performance.now() - beganMs;
-        return result;
-      };
-      if (program === ENTRY_POINT) node.upgrade();
-      await time('serve, until ready', () => node.start());
-      await timeJobs({ testbed, node, program, turn }, time);
-      await node.stop();
-      columns.push({ title: program === ENTRY_POINT ? String(size) : 'before', elapsedMs });
+      const settings = { program, hasEst: true, databaseUrl: database.url };
+      const node = await createNode(testbed, NODE, settings);
+      if (turn === 0)
+        await runAkamu(['restore', file, '--config', node.configFile], node.directory);
+      const elapsedMs = await measure({ testbed, node, program, turn }).finally(() => node.stop());
+      columns.push({ title: turn === 0 ? String(size) : 'before', elapsedMs });
     }
     return columns;
   } finally {
-    await node.kill('SIGKILL');
     await database.dispose();
   }
 }
 
+async function measure(subject: Subject): Promise<Column['elapsedMs']> {
+  const elapsedMs: Column['elapsedMs'] = {};
+  const time: Time = async (what, job) => {
+    // Otherwise a read would wait for the pause after the sync of the one before.
+    await sleep(LIMITS.barrierPauseMs);
+    const beganMs = performance.now();
+    const result = await job();
+    elapsedMs[what] = performance.now() - beganMs;
+    return result;
+  };
+  await time('serve, until ready', () => subject.node.start());
+  await timeJobs(subject, time);
+  return elapsedMs;
+}
+
 /** A backup can be restored into any kind of database. */
-async function backUpFilled(testbed: Testbed, node: AkamuProcess, size: number): Promise<string> {
+async function backUpFilled(testbed: Testbed, size: number): Promise<string> {
+  const node = await createNode(testbed, NODE);
   await issueOnce(testbed, node);
   fillDatabase({ file: node.databaseFile, count: recordsFor(size), seed: 1, hash: hashOf(node) });
   const file = join(testbed.directory, 'akamu.backup');
@@ -97,7 +101,9 @@ async function backUpFilled(testbed: Testbed, node: AkamuProcess, size: number):
 }
 
 function renderWaits(columns: readonly Column[]): string {
-  const jobs = Object.entries(columns.at(-1)!.elapsedMs).sort(([, a], [, b]) => b - a);
+  const jobs = Object.entries(columns.findLast(({ title }) => title !== 'before')!.elapsedMs).sort(
+    ([, a], [, b]) => b - a,
+  );
   const rows = jobs.map(([what]) => [
     what.slice(0, NAME_WIDTH),
     '',
