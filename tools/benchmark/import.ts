@@ -22,7 +22,12 @@ import { CsrPool } from '../load/csr-pool.ts';
 import { openClients, runFlows } from '../load/load.ts';
 import { type AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
 import { untilSettled } from '../rig/cluster-status.ts';
-import { childrenCpuMs, cpuMsOf, peakResidentBytesOf } from '../rig/process-usage.ts';
+import {
+  childrenCpuMs,
+  cpuMsOf,
+  peakResidentBytesOf,
+  peakUnlessExited,
+} from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { Benchmark } from './benchmark.ts';
 import { BEFORE, DIRECTORY, integer, type Values } from './options.ts';
@@ -185,14 +190,6 @@ async function measure(
       })),
     ],
   };
-}
-
-function peakUnlessExited(pid: number): number {
-  try {
-    return peakResidentBytesOf(pid);
-  } catch {
-    return 0;
-  }
 }
 
 /** Signs with the node's own key, as the software before Akamu would have. */

@@ -11,7 +11,7 @@ import { fillDatabase, recordsFor } from '../database/fill.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
 import { createNode, programIn } from '../load/akamu.ts';
 import { type AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
-import { childrenCpuMs, peakResidentBytesOf } from '../rig/process-usage.ts';
+import { childrenCpuMs, peakUnlessExited } from '../rig/process-usage.ts';
 import { openTestbed } from '../rig/testbed.ts';
 import type { Benchmark } from './benchmark.ts';
 import { BEFORE, databaseServer, integer, type Values } from './options.ts';
@@ -130,11 +130,7 @@ async function measureCommand(args: readonly string[]): Promise<Cost> {
   const running = promisify(execFile)(process.execPath, args);
   let peakBytes = 0;
   const sampler = setInterval(() => {
-    try {
-      peakBytes = Math.max(peakBytes, peakResidentBytesOf(running.child.pid!));
-    } catch {
-      // It has just exited.
-    }
+    peakBytes = Math.max(peakBytes, peakUnlessExited(running.child.pid!));
   }, SAMPLE_MS);
   await running.finally(() => clearInterval(sampler));
   return { elapsedMs: performance.now() - beganMs, cpuMs: childrenCpuMs() - beganCpuMs, peakBytes };

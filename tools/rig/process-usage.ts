@@ -64,6 +64,15 @@ export function peakResidentBytesOf(pid: number): number {
   return memoryOf(pid, 'VmHWM');
 }
 
+/** As `peakResidentBytesOf`, but 0 for a process that has just exited. */
+export function peakUnlessExited(pid: number): number {
+  try {
+    return peakResidentBytesOf(pid);
+  } catch {
+    return 0;
+  }
+}
+
 /** Resets the peak to the current resident size. */
 export function resetPeakResident(pid: number): void {
   const reset = (id: number): void => writeFileSync(`/proc/${id}/clear_refs`, '5');

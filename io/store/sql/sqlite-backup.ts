@@ -241,7 +241,8 @@ function backupIn(database: SqliteConnection, file: string): Backup {
   const createdMs = valueIn(database, 'backup_info');
   const path = resolve(file);
   const inode = inodeOf(file);
-  const isCopyable = hasChecksum(file) && versionOf(database) === NEWEST_VERSION;
+  const isChecksummed = hasChecksum(file);
+  const isCopyable = isChecksummed && versionOf(database) === NEWEST_VERSION;
   return {
     file,
     // The next backup may have replaced the file since it was verified.
@@ -249,7 +250,7 @@ function backupIn(database: SqliteConnection, file: string): Backup {
       isCopyable && inodeOf(path) === inode ? { file: path, pages: pagesIn(database) } : undefined,
     sealed: sealed === undefined ? undefined : Buffer.from(String(sealed), 'base64'),
     createdMs: createdMs === undefined ? undefined : Number(createdMs),
-    hasChecksum: hasChecksum(file),
+    hasChecksum: isChecksummed,
     count: (sql, values = []) => Number(database.prepare(sql).get(...values)?.[0]),
     load: async (keys) =>
       keys.map(({ kind, id }) => {
