@@ -116,7 +116,7 @@ test('a rejection is audited before the response is sent, in both the API and th
     const member = await start('a', {});
     const boss = await headersOf(member, 'boss', 'administrator');
     const jane = await headersOf(member, 'jane', 'auditor');
-    const lab = await headersOf(member, 'lab', 'ca_ra', 'default');
+    const lab = await headersOf(member, 'lab', 'ca_ra', 'main');
     const refused = async (): Promise<readonly unknown[]> => {
       const reply = await fetch(`${member.url}/admin/audit?text=refused`, { headers: boss });
       const { items } = (await reply.json()) as { items: { event: LogFields }[] };
@@ -139,7 +139,7 @@ test('a rejection is audited before the response is sent, in both the API and th
     assert.is(await get(jane, `${UI}/operators`), 403);
     assert.is(await get(lab, `${UI}/accounts`), 403);
     assert.equal(await refused(), [
-      ['operator: act refused', 'lab', 'GET /admin/accounts', 'ca_ra', 'default'],
+      ['operator: act refused', 'lab', 'GET /admin/accounts', 'ca_ra', 'main'],
       ['operator: act refused', 'jane', 'GET /admin/operators', 'auditor', undefined],
       one,
     ]);

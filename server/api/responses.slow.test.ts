@@ -26,7 +26,8 @@ import { JANE, peopleSettings } from '../features/enrollment/testing/person.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import { ROUTES } from '../routes.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
-import { configOf, type Member } from '../testing/member.ts';
+import { configOf } from '../testing/installation.ts';
+import type { Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
 import { ApiClient, Coverage, DOCUMENT, type Loose, violations } from './testing/api-client.ts';
 
@@ -100,7 +101,7 @@ test('the checker reports missing, undocumented and mistyped members', () => {
     const page = { next: null, ...value };
     return violations({ $ref: '#/components/schemas/CaFiles' }, page, '$', new Set());
   };
-  const file = { ca: 'default', atMs: 1, pem: '' };
+  const file = { ca: 'main', atMs: 1, pem: '' };
   assert.equal(check({ files: [file, { ...file, key: '' }] }), []);
   assert.equal(check({}), ['$.files: missing']);
   assert.equal(check({ files: [{ ...file, more: 1 }] }), ['$.files[0].more: undocumented member']);
@@ -157,9 +158,9 @@ test('responses about certificates, accounts, orders and the logs match their sc
     await api.ok('POST', '/admin/eab', { shared: true, grants: ['denied.test'] });
     await api.fails('already_exists', 'POST', '/admin/eab', { kid: 'single' });
     assert.type((await api.ok('GET', '/admin/eab?limit=1'))['next'], 'string');
-    await api.ok('POST', '/admin/ca/default/files', { pem: node.authority.chainPem });
+    await api.ok('POST', '/admin/ca/main/files', { pem: node.authority.chainPem });
     const pending = { pem: `${node.authority.chainPem}\n`, key: 'sealed' };
-    const { file: id } = await api.ok('POST', '/admin/ca/default/files', pending);
+    const { file: id } = await api.ok('POST', '/admin/ca/main/files', pending);
     await api.ok('POST', '/admin/ca-plans', { withdraw: [id] });
     await api.fails('invalid_request', 'POST', '/admin/ca-plans', { revoke: ['0a'] });
     await api.ok('POST', '/admin/ca-withdrawals', { type: 'file', id });
@@ -168,11 +169,11 @@ test('responses about certificates, accounts, orders and the logs match their sc
       id: 'x'.repeat(512),
     });
     const config = configOf(directory);
-    const subordinate = subordinateOf(plainConfig(config, config.ca[0]!), node.authority);
-    await api.ok('POST', '/admin/ca/default/subordinates/preview', { csr: subordinate.csr });
-    await api.ok('POST', '/admin/ca/default/subordinates', { pem: subordinate.pem });
-    const [recorded] = (await api.ok('GET', '/admin/ca/default')).subordinates;
-    await api.ok('PUT', `/admin/ca/default/subordinates/${recorded.serial}`, {
+    const subordinate = subordinateOf(plainConfig(config, config.ca.at(-1)!), node.authority);
+    await api.ok('POST', '/admin/ca/main/subordinates/preview', { csr: subordinate.csr });
+    await api.ok('POST', '/admin/ca/main/subordinates', { pem: subordinate.pem });
+    const [recorded] = (await api.ok('GET', '/admin/ca/main')).subordinates;
+    await api.ok('PUT', `/admin/ca/main/subordinates/${recorded.serial}`, {
       replacedBy: 'none',
     });
     await api.ok('POST', '/admin/mail-replies', { mail: btoa('Subject: hello\r\n\r\n') });
@@ -182,7 +183,7 @@ test('responses about certificates, accounts, orders and the logs match their sc
       revokeAt: '2100-01-01',
       revokeReplaced: true,
     });
-    const samples = { serial, account, order, ca: 'default', node: node.node, tile: 0 };
+    const samples = { serial, account, order, ca: 'main', node: node.node, tile: 0 };
     const stored = await api.ok('GET', `/admin/certs/${serial}`);
     await api.ok('POST', '/admin/import/certs', { certificates: [stored.pem, 'not PEM'] });
     await api.ok('POST', '/admin/import/crl', { crl: 'AAAA' });
@@ -192,12 +193,12 @@ test('responses about certificates, accounts, orders and the logs match their sc
     const [imported] = (await api.ok('POST', '/admin/import/certs', { certificates }))['results'];
     await api.ok('POST', '/admin/import/vouch', { serial: imported.serial });
     const lines = ['R\t490101000000Z\t240101000000Z\t0A\tunknown\t/CN=lost'];
-    await api.ok('POST', '/admin/import/index', { lines, source: 'index.txt', ca: 'default' });
+    await api.ok('POST', '/admin/import/index', { lines, source: 'index.txt', ca: 'main' });
     const valid = ['V\t490101000000Z\t\t0B\tunknown\t/CN=mislaid'];
     await api.ok('POST', '/admin/import/index', { lines: valid, source: 'index.txt' });
     const [line] = (await api.ok('GET', '/admin/import/lines'))['items'];
     await api.ok('POST', '/admin/import/lines/vouch', { ids: [line.id] });
-    await api.ok('POST', '/admin/revoke-serial', { ca: 'default', serial: line.serial });
+    await api.ok('POST', '/admin/revoke-serial', { ca: 'main', serial: line.serial });
     await api.ok('POST', '/admin/data-loss/accept');
     await api.ok('POST', '/admin/journal/held/apply');
     await api.ok('POST', '/admin/journal/held/discard');
@@ -247,7 +248,7 @@ test('responses about operators match their schemas', () => {
   return withMembers(async (start) => {
     const node = await start('a', {});
     const api = await administratorOf(node);
-    const jane = { name: 'jane', role: 'ca_ra', cas: ['default'] };
+    const jane = { name: 'jane', role: 'ca_ra', cas: ['main'] };
     const { token } = await api.ok('POST', '/admin/operators', jane);
     await api.ok('POST', '/admin/session', { token });
     await api.as(token).ok('GET', '/admin/session');

@@ -199,7 +199,7 @@ suiteInChromium('actions of the console', (test, start) => {
 
   test("emptying an operator's CAs lifts the limit, and a disabled operator can be deleted", () =>
     asAdministrator(start, async (visit) => {
-      const eve = { name: 'eve', role: 'auditor', cas: ['default'] };
+      const eve = { name: 'eve', role: 'auditor', cas: ['main'] };
       const { id } = await visit.post('/admin/operators', eve);
       const confirm = async (dialog: string, cas?: string): Promise<void> => {
         await visit.pressOn(`[data-open="${dialog}-${id}"]`);
@@ -210,7 +210,7 @@ suiteInChromium('actions of the console', (test, start) => {
       };
       await visit.open(`${UI}/operators`);
       await confirm('role');
-      await visit.shows('[data-title=CAs]', 'default');
+      await visit.shows('[data-title=CAs]', 'main');
       await confirm('role', ' ');
       await visit.shows('[data-title=CAs]', 'All');
       await confirm('disable');

@@ -316,7 +316,7 @@ suiteInChromium('pages for operators', (test, start) => {
       await pressOn('[aria-sort=descending] a');
       await until('[aria-sort=ascending]');
       assert.is(await browser.run('location.search'), '?state=revoked&soonest=true');
-      await browser.goTo(at('/cas/default'));
+      await browser.goTo(at('/cas/main'));
       assert.ok(await browser.run('document.documentElement.scrollWidth <= innerWidth'));
       await browser.goTo(at('/accounts'));
       assert.match(await text(), EVIL.replace('mailto:', ''));

@@ -79,11 +79,11 @@ function typedInputs(): { readonly [path: string]: { readonly [field: string]: s
   const serials = [serial, serial.toUpperCase(), serial.toUpperCase().match(/../g)!.join(':')];
   const client = { address: ['2001:db8::a', '2001:DB8:0:0:0:0:0:A'], userAgent: ['certbot/'] };
   const [past, future] = [['2001-01-01', '2001-01-01T12:00Z'], ['2999-01-01']];
-  const { group } = certificateGroups('default', pem.replace(/-.*-|\s/g, ''));
+  const { group } = certificateGroups('main', pem.replace(/-.*-|\s/g, ''));
   return {
     '/certificates': {
       ...{ name, exactName, serial: serials, account: [account], key: [key], ...client },
-      ...{ ca: ['default'], group: [group], recall: ['leak'] },
+      ...{ ca: ['main'], group: [group], recall: ['leak'] },
       ...{ endsAfter: past, endsBefore: future, issuedAfter: past, issuedBefore: future },
       find: [...name, ...serials, account, key],
     },

@@ -11,7 +11,7 @@ import { textLog } from '../../io/testing/logs.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
-import { configOf } from '../testing/member.ts';
+import { configOf } from '../testing/installation.ts';
 import { withMembers } from '../testing/members.ts';
 import { Server } from './server.ts';
 

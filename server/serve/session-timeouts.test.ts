@@ -17,8 +17,9 @@ import { withMembers } from '../testing/members.ts';
 /** `status` shows that the request took the intended path. */
 type Request = Sent & { readonly path: string; readonly status?: number };
 
+/** The shared node's `session_lock_secs`. */
+const IDLE_MS = 12 * MINUTE_MS;
 /** As the manual promises. */
-const IDLE_MS = 15 * MINUTE_MS;
 const PENDING_MS = 15 * MINUTE_MS;
 const SESSION = '/admin/session';
 
@@ -109,7 +110,7 @@ async function trafficOf(node: Member, browser: CookieBrowser) {
   const { url, order } = await client.certificate([node], 'a.example.com');
   const idIn = (resource: string) => new URL(resource).pathname.split('/').at(-1);
   const ids = {
-    cas: 'default',
+    cas: 'main',
     certificates: idIn(url),
     orders: idIn(order),
     accounts: idIn(client.kid),

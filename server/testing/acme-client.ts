@@ -10,7 +10,8 @@ import { makeCsr } from '../../io/pki/x509/make-csr.ts';
 import { AcmeClient as Client } from '../../tools/rig/acme-client.ts';
 import type { Reply } from '../../tools/rig/http-message.ts';
 import type { AcmeResponse } from '../../tools/rig/session.ts';
-import { BASE_URL, type Member } from './member.ts';
+import { BASE_URL } from './installation.ts';
+import type { Member } from './member.ts';
 
 /** A member, or the server of a `FileNode`. */
 export type Node = Pick<Member, 'engine'>;
@@ -21,7 +22,11 @@ export class AcmeClient {
   sender: Sender | undefined;
   #node!: Node;
   #nextNode!: () => Node;
-  readonly #client: Client = new Client(`${BASE_URL}/acme/directory`, {
+  readonly #client: Client;
+
+  /** `prefix` selects a CA, as in `/acme/lab`. */
+  constructor(prefix = '/acme') {
+this.#client = new Client(`${BASE_URL}${prefix}/directory`, {
     transport: {
       get: (path) => send(this.nonceFrom?.() ?? this.#node, 'GET', path),
       post: (path, body) => send(this.#node, 'POST', path, body, this.sender),
@@ -34,6 +39,7 @@ export class AcmeClient {
     failFast: true,
     maxNonceRetries: 4,
   });
+}
 
   /** The account URL. */
   get kid(): string {

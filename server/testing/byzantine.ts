@@ -17,7 +17,7 @@ import { makeNodeKeys } from '../../io/peer/identity/node-keys.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../io/peer/paths.ts';
 import { firstSecret } from '../ca/files/cluster-secret-file.ts';
 import { openCa } from '../ca/testing/open-ca.ts';
-import { configOf } from './member.ts';
+import { configOf } from './installation.ts';
 
 const LIMITS = {
   skewToleranceMs: 60_000,
@@ -33,7 +33,7 @@ export class Liar {
 
   /** `directory` is the members' directory, which has the CA key. */
   constructor(directory: string) {
-    const authority = openCa(configOf(directory).ca[0]! as Parameters<typeof openCa>[0], {
+    const authority = openCa(configOf(directory).ca.at(-1)! as Parameters<typeof openCa>[0], {
       nowMs: Date.now(),
       random: (length) => new Uint8Array(randomBytes(length)),
     });

@@ -1,7 +1,7 @@
 // A server (server/serve/server.ts) within the test's process, on a real database and real HTTP on
 // loopback. Validation is a stand-in, and the background tasks do not run, so that results do not
 // depend on timers: call `caWatch.refresh()` or `health.refresh()` instead.
-// Invariant: all members of one directory share a CA; what was logged is kept line by line.
+// Invariant: all members of one directory share their CAs; what was logged is kept line by line.
 
 import { copyFileSync, mkdirSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
@@ -10,6 +10,7 @@ import { createResolver } from '../../io/dns/resolver.ts';
 import { processSampler } from '../../io/process-sampler.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { textLog } from '../../io/testing/logs.ts';
+import { allowWarnings, expectWarning, PEER_DOWN } from '../../io/testing/warnings.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import type { OpenedCa } from '../ca/ca.ts';
@@ -28,19 +29,17 @@ import { hostProof } from '../features/operators/host-proof.ts';
 import type { HealthMonitor } from '../health/monitor.ts';
 import type { ServerEngine } from '../serve/engine.ts';
 import { Server } from '../serve/server.ts';
-import { readConfig } from './config.ts';
-
-export const BASE_URL = 'https://acme.test';
+import { configOf, configText } from './installation.ts';
 
 export interface MemberOptions {
-  /** Holds the CA of all members, and a database and a folder for each. */
+  /** Holds the CAs of all members, and a database and a folder for each. */
   readonly directory: string;
   readonly name: string;
-  /** The directory with its CA. Default: the members' directory. */
+  /** The directory with its CAs. Default: the members' directory. */
   readonly caDirectory?: string;
   /** The port of the admin listener, which also serves peers. */
   readonly port?: number;
-  /** TOML that continues the `[[ca]]` section. */
+  /** TOML that continues the default CA's section, and overrides installation.ts. */
   readonly settings?: string;
   /** Default: false, because the ACME listener's own certificate would be in every search. */
   readonly servesTls?: boolean;
@@ -93,6 +92,7 @@ export class Member {
   static async start(given: MemberOptions): Promise<Member> {
     const options = { host: '127.0.0.1', ...given, port: given.port ?? (await freeStablePort()) };
     prepareFolder(options);
+    allowWarnings('created a new CA', 'created the key for a new issuance log', 'this node is new');
     const read = () => loadedConfig(options);
     const loaded = read();
     const lines: string[] = [];
@@ -183,8 +183,9 @@ export class Member {
     return rowCheck.run(this.engine.operator());
   }
 
-  /** Waits for a log line. */
+  /** Waits for a log line, and allows it if it is a warning. */
   async logged(pattern: RegExp): Promise<string> {
+    expectWarning(pattern);
     await until(
       () => this.lines.some((line) => pattern.test(line)),
       () => `${pattern} was not logged by ${this.url}:\n${this.lines.join('\n')}`,
@@ -202,6 +203,7 @@ export class Member {
 
   /** Stops without the handover to peers, which `engine.leave()` does. */
   async close(): Promise<void> {
+    allowWarnings(PEER_DOWN);
     await this.audit.close();
     await this.engine.close();
     this.#hangUp();
@@ -210,6 +212,7 @@ export class Member {
 
   /** Aborts all incoming calls, as if the process were killed. */
   async kill(): Promise<void> {
+    allowWarnings(PEER_DOWN);
     this.#hangUp();
     await this.engine.close();
     await this.#server.close();
@@ -272,19 +275,4 @@ export function standInValidator(
     resolver: createResolver({ limits: validationLimits() }),
     close: () => {},
   };
-}
-
-/** The configuration shared by all members of a directory. */
-export function configText(directory: string, settings = ''): string {
-  return `base_url = "${BASE_URL}"
-[[ca]]
-key_file = ${JSON.stringify(join(directory, 'ca', 'key.pem'))}
-cert_file = ${JSON.stringify(join(directory, 'ca', 'cert.pem'))}
-${settings}`;
-}
-
-export function configOf(directory: string, settings = ''): Config {
-  const read = readConfig(configText(directory, settings), 'test');
-  if (!read.ok) throw new Error(JSON.stringify(read.errors));
-  return read.config;
 }

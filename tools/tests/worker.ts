@@ -5,8 +5,10 @@ import { registerHooks } from 'node:module';
 import { resolve } from 'node:path';
 import { beforeEach, configureGlobal, installGlobalPlugin } from 'fast-check';
 import { run } from 'uvu/run';
+import { reportWarning, watchFile } from '../../io/testing/warnings.ts';
 import type { WorkerOptions } from './options.ts';
 import { reportProperty } from './property-reporter.ts';
+import { reportToleratedFailures } from './tolerated.ts';
 
 /** uvu's list of loaded files. It runs all of them each time, so it is emptied after each. */
 declare const UVU_QUEUE: unknown[];
@@ -15,12 +17,15 @@ const [options = '', ...files] = process.argv.slice(2);
 const { seed, runs, listsLaws, only }: WorkerOptions = JSON.parse(options);
 configureGlobal({ seed, ...(runs !== undefined && { numRuns: runs }) });
 installGlobalPlugin(() => ({ onAllRunsComplete: reportProperty }));
-if (only !== undefined) selectTest(only);
+wrapUvu();
+reportToleratedFailures();
+process.on('warning', (warning) => reportWarning(String(warning)));
 
 let hasFailed = false;
 for (const file of files) {
   if (listsLaws) await countCases();
-  await run([{ name: file, file: resolve(file) }]);
+  (globalThis as any).FILE = file;
+  await watchFile(() => run([{ name: file, file: resolve(file) }]));
   UVU_QUEUE.length = 0;
   hasFailed ||= Boolean(process.exitCode);
 }
@@ -29,9 +34,9 @@ process.exitCode = 0;
 // A failed test may have left a connection or a thread open, which would keep this process alive.
 if (hasFailed) process.stdout.write('', () => process.exit());
 
-/** uvu cannot select a test by name, so test files get only.ts in its place. */
-function selectTest(name: string): void {
-  const url = import.meta.resolve(`./only.ts?${new URLSearchParams({ name })}`);
+/** uvu has no hooks for all files, and cannot select a test by name. */
+function wrapUvu(): void {
+  const url = import.meta.resolve(`./uvu.ts?${new URLSearchParams(only ? { only } : {})}`);
   registerHooks({
     resolve: (specifier, context, next) =>
       next(specifier === 'uvu' && context.parentURL !== url ? url : specifier, context),

@@ -30,7 +30,7 @@ async function operator(name: string, rights: object) {
 test('each of many revocations names its first revoker, except to a limited operator', async () => {
   const jane = await operator('jane', { role: 'ca_ra' });
   const joe = await operator('joe', { role: 'ca_ra' });
-  const limited = await operator('lim', { role: 'ca_ra', cas: ['default'] });
+  const limited = await operator('lim', { role: 'ca_ra', cas: ['main'] });
   const client = new AcmeClient();
   await client.register(node);
   const serials: string[] = [];

@@ -34,9 +34,12 @@ const home = process.cwd();
 const root = tempDir();
 const directory = join(root, 'node');
 const ADMIN = `[admin]\nlisten_addr = "unix:${root}/none.sock"\n`;
+/** For a host on which the default CA has the default paths. */
+const CAS = `[[ca]]\nid = "lab"\nkey_file = "lab/key.pem"\ncert_file = "lab/cert.pem"
+[[ca]]\nid = "main"\nis_default = true\n`;
 const CONFIG = `${ADMIN}[database]\nurl = "sqlite://a.db"
 [server]\ncluster_secret_file = "a/cluster-secret.pem"
-[[ca]]\nkey_file = "ca/key.pem"\ncert_file = "ca/cert.pem"\n`;
+${CAS}key_file = "ca/key.pem"\ncert_file = "ca/cert.pem"\n`;
 let night: Buffer;
 
 useCheapPassphrases(test);
@@ -93,7 +96,7 @@ test('a backup replaces only a readable backup of this CA, and does so behind a 
   writeFileSync('target', night);
   assert.match(await akamu('backup link --force'), 'the replaced backup had the CA keys');
   assert.ok(lstatSync('link').isSymbolicLink());
-  editedCopy('target', "UPDATE meta SET value = 'other' WHERE key = 'ca/default'");
+  editedCopy('target', "UPDATE meta SET value = 'other' WHERE key LIKE 'ca/%'");
   assert.match(await akamu('backup link --force', 1), 'the backup of a different CA');
   truncateSync('target', 1000);
   assert.match(await akamu('backup link --force', 1), 'cannot read the earlier backup');
@@ -108,7 +111,7 @@ test('a damaged database does not replace a backup', async () => {
 });
 
 test('a backup that is damaged, incomplete or too new is not restored', async () => {
-  enter(join(root, 'damaged'), { 'akamu.toml': '' });
+  enter(join(root, 'damaged'), { 'akamu.toml': CAS });
   for (const offset of [20, night.length >> 1, night.length - 80, night.length - 2]) {
     writeFileSync('../bad', night.with(offset, night[offset]! ^ 1));
     assert.match(await akamu('restore ../bad', 1), 'wrong checksum');
@@ -128,17 +131,17 @@ test('a backup that is damaged, incomplete or too new is not restored', async ()
 });
 
 test('the backup of another CA changes nothing', async () => {
-  enter(join(root, 'other'), { 'akamu.toml': '' });
+  enter(join(root, 'other'), { 'akamu.toml': CAS });
   createCas();
   const before = filesIn('.');
   assert.match(await akamu('restore ../night --force', 1), 'belongs to a different CA');
   assert.equal(filesIn('.'), before);
   put({ 'akamu.toml': '[[ca]]\nid = "lab"' });
-  assert.match(await akamu(`restore ../night ${WITH_KEYS}`, 1), 'contains CA "default", which');
+  assert.match(await akamu(`restore ../night ${WITH_KEYS}`, 1), 'contains CA "main", which');
 });
 
 test('the key password is not in a backup, and a wrong one restores nothing', async () => {
-  const config = `${ADMIN}[[ca]]\nkey_password_file = "../password"\n`;
+  const config = `${ADMIN}${CAS}key_password_file = "../password"\n`;
   enter(join(root, 'encrypted'), { 'akamu.toml': config, '../password': 'the right password' });
   await akamu(`restore ../night ${WITH_KEYS}`);
   await akamu(`backup ../encrypted.backup ${WITH_KEYS}`);

@@ -10,7 +10,7 @@ import { ALL_METRICS } from '../../metrics.ts';
 import { openReader } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { codesOf } from '../../testing/checks.ts';
-import { configOf } from '../../testing/member.ts';
+import { configOf } from '../../testing/installation.ts';
 import { withMembers } from '../../testing/members.ts';
 import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { saveBackupTime } from '../installation/backup-time.ts';
@@ -39,7 +39,7 @@ test('a backup counts on every node, until a key or the cluster secret changes',
     assert.equal(await found(), []);
     const added = { atMs: Date.now() + 1, issuer: { key: { publicKey: { spkiHash: 'new' } } } };
     const renewed = { ...member.authority, successors: [added], history: { successors: [added] } };
-    assert.equal(await found({ authorities: new Map([['default', renewed]]) }), ['no-backup']);
+    assert.equal(await found({ authorities: new Map([['main', renewed]]) }), ['no-backup']);
     rmSync(join(directory, 'ca/last-backup'));
     assert.equal(await found(), [], 'another node has only the record');
     assert.equal(await found({ secret: { generation: 1 } }), ['no-backup']);
@@ -58,7 +58,7 @@ test('a restored backup counts for the keys that it has written, and for no newe
       reader: {},
     };
     const found = () => codesOf(BACKUP_CHECKS.slice(0, 1), context);
-    const saved = { contents: new Map([['default/key', '']]) };
+    const saved = { contents: new Map([['main/key', '']]) };
     const plan = {
       config,
       saved,
@@ -68,7 +68,7 @@ test('a restored backup counts for the keys that it has written, and for no newe
     assert.equal(await found(), ['no-backup']);
     await noteRestoredBackup(
       plan,
-      [config.ca[0]!.keyFile, clusterSecretFile(config)].filter(existsSync),
+      [...config.ca.map(({ keyFile }) => keyFile), clusterSecretFile(config)].filter(existsSync),
     );
     assert.equal(await found(), []);
   }));

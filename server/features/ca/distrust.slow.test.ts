@@ -17,7 +17,7 @@ import { Member } from '../../testing/member.ts';
 import { revokedChainError } from './distrust.ts';
 
 const directory = tempDir();
-const settings = `id = "default"
+const settings = `id = "main"
 is_default = true
 [[ca]]
 id = "pq"

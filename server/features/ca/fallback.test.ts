@@ -49,7 +49,7 @@ for (const [crossSigned, pathLength] of [
       const expiryMs = await startMove(host, pathLength);
       const { records } = host.node.caWatch.source;
       const standings = () => {
-        const { id } = host.node.authorities.get('default')!.successors[0]!;
+        const { id } = host.node.authorities.get('main')!.successors[0]!;
         return [expiryMs - 1, expiryMs].map((issuedMs) => {
           const leaf = { ca: id, issuedMs, notAfterMs: Infinity, isRevoked: false };
           return standingOf(leaf, issuerStandings(host.node.authorities), Date.now());

@@ -49,7 +49,7 @@ async function crl({ engine }: Member, id: string): Promise<readonly string[] | 
 test('revocations stay on the CRL and in searches through several edits, also back to the first ID', () =>
   withHost(async (host) => {
     const revoked: string[] = [];
-    const ids = ['default', 'prod', 'main', 'default'];
+    const ids = ['main', 'prod', 'default', 'main'];
     for (const [index, id] of ids.entries()) {
       host.settings = `id = "${id}"`;
       const node = await host.start();
@@ -91,18 +91,18 @@ test('later keys follow, with their CRLs and withdrawals, and the commands can r
     const ca = (id: string) => host.node.authorities.get(id)!;
     await host.start();
     assert.match(await host.run('ca renew --new-key --delay 0'), /^0 /);
-    const { id: kept } = ca('default').successors[0]!;
+    const { id: kept } = ca('main').successors[0]!;
     const { serial, revoke } = await issue(host.node);
     assert.match(await host.run('ca renew --new-key --delay 0'), /^0 /);
-    const withdrawn = ca('default').history!.successors[1]!;
+    const withdrawn = ca('main').history!.successors[1]!;
     const { command } = host.node.engine.operator() as OperatorSide;
-    await command({ kind: 'withdraw-from-ca', type: 'key', id: `default/${withdrawn.key}` });
+    await command({ kind: 'withdraw-from-ca', type: 'key', id: `main/${withdrawn.key}` });
     await host.stop();
 
     host.settings = `${PROD}\nca_validity_years = 11`;
     assert.match(await host.run('config check'), /^0 /);
     const node = await host.start();
-    const renamed = kept.replace('default', 'prod');
+    const renamed = kept.replace('main', 'prod');
     assert.equal(
       ca('prod').successors.map(({ id }) => id),
       [renamed],
@@ -112,7 +112,7 @@ test('later keys follow, with their CRLs and withdrawals, and the commands can r
     const untrusted = issuerStandings(node.authorities).filter((each) => each.untrusted.length > 0);
     assert.equal(
       untrusted.map(({ id }) => id),
-      [`prod.${withdrawn.tag}`, `default.${withdrawn.tag}`],
+      [`prod.${withdrawn.tag}`, `main.${withdrawn.tag}`],
     );
 
     const before = ca('prod').successors[0]!.expiresMs;
@@ -123,7 +123,7 @@ test('later keys follow, with their CRLs and withdrawals, and the commands can r
     );
     assert.equal(
       node.caWatch.source.records.issuers.map((each) => each.ca),
-      ['default', 'default'],
+      ['main', 'main'],
     );
   }));
 
@@ -137,7 +137,7 @@ test('a CA whose files were replaced keeps its first key', () =>
       const { issuer, formerIds, successors } = await host.startOnce();
       assert.equal(
         [issuer.keyId, formerIds, successors.length],
-        [first.issuer.keyId, ['default'], 1],
+        [first.issuer.keyId, ['main'], 1],
       );
     }
   }));
@@ -158,14 +158,14 @@ test('a replaced first key is kept under forbid_key_replication, also by a node 
     const metadata = new Map([keyCopyEntry('prod', copyOf(issuer, caWatch.source.secret))]);
     const joined = loadForStart(
       config,
-      config.ca[0]!,
+      config.ca.at(-1)!,
       onDisk,
       { ...caWatch.source, metadata },
       Date.now(),
     );
     assert.equal(
       [joined.issuer.keyId, joined.formerIds, joined.successors.length],
-      [first.issuer.keyId, ['default'], 1],
+      [first.issuer.keyId, ['main'], 1],
     );
   }));
 
@@ -176,7 +176,7 @@ test('withdrawing the copy of the first key under the former ID needs confirmati
     await host.startOnce();
     host.settings = `${PROD}\n[server]\nforbid_key_replication = true`;
     const { authorities, caWatch } = await host.start();
-    const { ca, pem } = sharedCopy('default', caWatch.source.files)!;
+    const { ca, pem } = sharedCopy('main', caWatch.source.files)!;
     const change = { files: [], revocations: [], withdrawals: [fileId(ca, pem)] };
     const { certified } = forecast(host.config, authorities, caWatch.source, change, Date.now());
     assert.equal(certified, change.withdrawals);
@@ -227,7 +227,7 @@ test('a node that still has the old ID, and one that joins later, learn both IDs
       const listsBoth = async (): Promise<boolean> => {
         await node.caWatch.refresh();
         return (
-          (await crl(node, 'default'))?.length === 2 && (await crl(node, 'prod'))?.length === 2
+          (await crl(node, 'main'))?.length === 2 && (await crl(node, 'prod'))?.length === 2
         );
       };
       await until(listsBoth, () => node.lines.join('\n'));

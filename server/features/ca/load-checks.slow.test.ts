@@ -10,7 +10,8 @@ import { fileId } from '../../ca/history/derive.ts';
 import { openCa } from '../../ca/testing/open-ca.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { codesOf, runChecks } from '../../testing/checks.ts';
-import { configOf, type Member } from '../../testing/member.ts';
+import { configOf } from '../../testing/installation.ts';
+import type { Member } from '../../testing/member.ts';
 import { caLoadChecks } from './load-checks.ts';
 import { withHost } from './testing/host.ts';
 
@@ -48,11 +49,11 @@ test('a CA that cannot be reloaded is an error until it can be', () =>
     };
     const { chainPem: pem } = openCa({ ...config, ...files, ...roots }, context);
     const { command } = node.engine.operator() as OperatorSide;
-    await command({ kind: 'add-ca-file', ca: 'default/first', pem, key: 'AAAA' });
-    const expected = /cannot apply .* to CA "default" .*the same parent/;
+    await command({ kind: 'add-ca-file', ca: 'main/first', pem, key: 'AAAA' });
+    const expected = /cannot apply .* to CA "main" .*the same parent/;
     assert.match(await finding(node, 'ca-reload-failing'), expected);
     assert.match(await finding(node, 'ca-reload-failing'), expected);
-    await command({ kind: 'withdraw-from-ca', type: 'file', id: fileId('default/first', pem) });
+    await command({ kind: 'withdraw-from-ca', type: 'file', id: fileId('main/first', pem) });
     assert.equal(await findings(node), []);
   }));
 
@@ -67,7 +68,7 @@ test('files that are damaged or replaced under a running node are a warning unti
       assert.equal(await findings(node), []);
     }
     host.replaceFiles();
-    assert.match(await finding(node, 'ca-files-changed'), 'CA "default"');
+    assert.match(await finding(node, 'ca-files-changed'), 'CA "main"');
     await host.stop();
     assert.equal(await findings(await host.start()), []);
   }));
@@ -106,7 +107,7 @@ test('a next key that does not open is a warning until it is replaced or unliste
     writeFileSync(file, generateCaKey('ec:P-256', randomBytes).toPem());
     assert.equal(await findings(node), []);
     await damage();
-    assert.is(node.caWatch.source.nextKeys.of('default').length, 1, 'an opened key stays');
+    assert.is(node.caWatch.source.nextKeys.of('main').length, 1, 'an opened key stays');
     node.reload({ settings: '' });
     assert.equal(await findings(node), []);
   }));
@@ -127,7 +128,7 @@ test('a chain that clients reject and a profile that is not offered are errors, 
   withHost(async (host) => {
     await host.startOnce();
     const ca = openCa(...host.ceremony());
-    const authorities = new Map([['default', ca]]);
+    const authorities = new Map([['main', ca]]);
     const context = { config: configOf(host.path('.')), authorities, caWatch: HEALTHY_WATCH };
     const codes = (parts: object) => codesOf(checks, { ...context, ...parts });
     assert.equal(await codes({}), []);
@@ -141,7 +142,7 @@ test('a chain that clients reject and a profile that is not offered are errors, 
       '[profiles.providers.local]\ntype = "builtin"\n[profiles.providers.local.profiles.vpn]\ndescription = "VPN"\neku = ["client_auth"]',
     );
     const limits = { ...ca.limits, allowsPurpose: (purpose: string) => purpose === 'serverAuth' };
-    authorities.set('default', { ...ca, limits });
+    authorities.set('main', { ...ca, limits });
     const [found] = await runChecks(checks, { ...context, config });
     assert.is(found!.code, 'profile-unavailable');
     assert.match(

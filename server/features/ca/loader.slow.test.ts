@@ -83,7 +83,7 @@ test('after the files were replaced, the commands renew the new key, whether or 
     const serials = new Set([host.replaceFiles().issuer.certificate.serial]);
     const requireRenewed = async (): Promise<void> => {
       await host.node.caWatch.refresh();
-      const { issuer, successors } = host.node.authorities.get('default')!;
+      const { issuer, successors } = host.node.authorities.get('main')!;
       assert.is(issuer.certificate.serial, first.issuer.certificate.serial);
       assert.is(successors.length, 1);
       const { serial } = successors[0]!.issuer.certificate;
@@ -107,7 +107,7 @@ test("a record that gives one key's chain to another key does not stop the start
     assert.match(await host.run('ca renew --new-key --delay 0'), /^0 /);
     const { config } = host;
     const { caWatch, authorities } = host.node;
-    const { loaded, records } = authorities.get('default')!.history!;
+    const { loaded, records } = authorities.get('main')!.history!;
     const [issuer] = records.issuers;
     const [chain] = records.chains;
     const firstKey = loaded.issuer.key.publicKey.spkiHash;
@@ -115,15 +115,15 @@ test("a record that gives one key's chain to another key does not stop the start
       { issuers: [issuer!], chains: [{ ...chain!, key: firstKey, notAfterMs: 2 ** 42 }] },
       {
         issuers: [{ ...issuer!, key: 'other' }],
-        chains: [{ ...chain!, id: 'default', key: 'other' }],
+        chains: [{ ...chain!, id: 'main', key: 'other' }],
       },
     ];
     for (const each of wrong) {
       const inputs = { ...caWatch.source, records: { ...each, revocations: [] } };
       const ca = loadForStart(
         config,
-        config.ca[0]!,
-        new Map([['default', loaded]]),
+        config.ca.at(-1)!,
+        new Map([['main', loaded]]),
         inputs,
         Date.now(),
       );
@@ -137,7 +137,7 @@ test('a CA can be renewed with --yes while another one cannot be rebuilt for the
     addLab(host);
     const { authorities } = await host.start();
     const { history } = authorities.get('lab')!;
-    const broken = { ...history!.loaded, issuer: authorities.get('default')!.issuer, parents: [] };
+    const broken = { ...history!.loaded, issuer: authorities.get('main')!.issuer, parents: [] };
     Object.assign(history!, { loaded: broken });
     const line = 'ca renew --new-key --delay 0';
     assert.match(await host.run(line), /^1 .*cannot check the existing certificates.*pass --yes/);

@@ -27,11 +27,11 @@ test("an import keeps the root's CRLs, and root-list publishes all their entries
 test('an import fails on a CRL that revokes the intermediate, which ca import applies', () =>
   withOldRoot(async (old) => {
     const node = await old.start();
-    const revocation = () => node.authorities.get('default')!.revocation;
+    const revocation = () => node.authorities.get('main')!.revocation;
     old.crl('root.crl', { [OWN_SERIAL]: 'CACompromise' });
     assert.match(await old.run('cert import @root.crl', 1), /may stop issuance.* akamu ca import/);
     assert.equal([await old.served(), revocation()], [undefined, undefined]);
-    assert.match(await old.run('ca import @root.crl'), 'warning: this stops CA default');
+    assert.match(await old.run('ca import @root.crl'), 'warning: this stops CA main');
     assert.equal([await old.served(), revocation()?.serial], [[`${OWN_SERIAL}/2`], OWN_SERIAL]);
   }));
 

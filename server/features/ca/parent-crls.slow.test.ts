@@ -234,7 +234,7 @@ cert_file = ${path('lab/cert.pem')}\nroot_key_file = ${path('root.key')}`;
     const node = await old.start();
     assert.is(await old.served(node, 'lab'), undefined);
     old.crl('own.crl', { [OWN_SERIAL]: 'CACompromise' });
-    assert.match(await old.run('ca import @own.crl --ca lab --dry-run'), 'stops CA default');
+    assert.match(await old.run('ca import @own.crl --ca lab --dry-run'), 'stops CA main');
     old.crl('root.crl', { '0a': '' }, { flags: EXPIRED });
     await old.run('ca import @root.crl');
     assert.not.match(await old.run(`${ROOT_LIST} --ca lab`), 'warning');

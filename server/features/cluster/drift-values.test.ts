@@ -8,7 +8,7 @@ import { settingsDrift } from '../../../core/gossip/versions/settings-drift.ts';
 import { comparedAs } from '../../config/compared-text.ts';
 import type { Config } from '../../config/config.ts';
 import { fingerprints } from '../../config/fingerprints.ts';
-import { configOf } from '../../testing/member.ts';
+import { configOf } from '../../testing/installation.ts';
 import { DriftValues, REFETCH_MS } from './drift-values.ts';
 import { sharedSettings } from './shared-settings.ts';
 
@@ -56,7 +56,7 @@ test('a secret is neither fetched nor shown', async () => {
 });
 
 test('a fingerprint that is not of a public value is never shown', () => {
-  const names = ['serial_seed.default.abc', 'constructor', 'attestation.tpm_roots', 'ca'];
+  const names = ['serial_seed.main.abc', 'constructor', 'attestation.tpm_roots', 'ca'];
   assert.equal(
     names.map((name) => comparedAs(clustered('').schema.keys, name)),
     ['secret', 'secret', 'files', 'value'],
@@ -67,13 +67,13 @@ test('a value is unknown until the peer serves the one that it announced', async
   const { peer, shown } = pair('validity_days = 5', 'validity_days = 7');
   for (const served of [undefined, 'validity_days = 8']) {
     peer.served = served;
-    for (const _ of [1, 2]) assert.equal(await shown(), [['5 in ca.default'], null]);
+    for (const _ of [1, 2]) assert.equal(await shown(), [['31 in ca.lab', '5 in ca.main'], null]);
     peer.monoMs += REFETCH_MS;
   }
   assert.is(peer.calls, 2, 'a failed request must not be repeated at once');
   peer.served = 'validity_days = 7';
   for (const _ of [1, 2]) {
-    assert.equal(await shown(), [['5 in ca.default'], ['7 in ca.default']]);
+    assert.equal(await shown(), [['31 in ca.lab', '5 in ca.main'], ['31 in ca.lab', '7 in ca.main']]);
     peer.monoMs += REFETCH_MS;
   }
   assert.is(peer.calls, 3, 'a known value must not be requested again');

@@ -14,7 +14,8 @@ import { rootListFile } from '../../ca/testing/ceremony.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
-import { BASE_URL, configOf, configText, type Member } from '../../testing/member.ts';
+import { BASE_URL, configOf, configText } from '../../testing/installation.ts';
+import type { Member } from '../../testing/member.ts';
 import { type Start, withMembers } from '../../testing/members.ts';
 import { plainConfig } from '../ca/plain-config.ts';
 import { hadOperator } from './testing/host.ts';
@@ -78,13 +79,13 @@ class Site {
     const config = configOf(this.directory);
     const nowMs = Date.now();
     const { serial } = this.live.authority.issuer.certificate;
-    const file = rootListFile(plainConfig(config, config.ca[0]!), { nowMs, random: randomBytes }, [
+    const file = rootListFile(plainConfig(config, config.ca.at(-1)!), { nowMs, random: randomBytes }, [
       { serial, atMs: nowMs, reason: 2 },
     ]);
     return this.rehearse(async ({ engine, caWatch }) => {
       await (engine.operator() as OperatorSide).command({
         kind: 'add-ca-file',
-        ca: 'default',
+        ca: 'main',
         ...file,
       });
       await caWatch.refresh();

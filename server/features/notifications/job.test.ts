@@ -165,23 +165,23 @@ test('a certificate that lasts only hours is reported before it expires', async 
 test('an unrenewed certificate is reported once, whichever node holds the jobs lease', async () => {
   const [first, second] = [node(byHook), node(byHook)];
   const start = Date.now();
-  await first(start + 70 * DAY_MS);
+  await first(start + 62 * DAY_MS);
   assert.equal(hooked, []);
   isAway = true;
-  await first(start + 77 * DAY_MS);
+  await first(start + 69 * DAY_MS);
   isAway = false;
-  await first(start + 77 * DAY_MS + 1000);
+  await first(start + 69 * DAY_MS + 1000);
   assert.equal(hooked, [], 'a receiver that is away is left alone for a minute');
-  await first(start + 77 * DAY_MS + 61_000);
+  await first(start + 69 * DAY_MS + 61_000);
   assert.is(hooked.length, 1);
   assert.match(hooked[0]!.text, /^1 certificate expires soon[\s\S]* a\.example\.com /);
-  for (const look of [first, second]) await look(start + 78 * DAY_MS);
+  for (const look of [first, second]) await look(start + 70 * DAY_MS);
   assert.is(hooked.length, 1);
 });
 
 test('after a clock that was ahead is corrected, an overdue certificate is reported once', async () => {
   const start = Date.now();
-  await node(byHook)(start + 80 * DAY_MS);
+  await node(byHook)(start + 72 * DAY_MS);
   hooked.length = 0;
   const look = node(byHook);
   for (const minutes of [45, 46, 50]) await look(start + minutes * MINUTE_MS);
@@ -262,8 +262,8 @@ test('Alertmanager is sent a problem on every run, until the problem is gone', a
     return JSON.stringify(hooked).match(/(?<="alertname":")\w+/g) ?? [];
   };
   const both = ['AkamuCertificatesNotRenewed', 'AkamuDatabaseDiskLow'];
-  assert.equal(await sent(80), both);
-  assert.equal(await sent(80), both);
+  assert.equal(await sent(72), both);
+  assert.equal(await sent(72), both);
   space.freeBytes = DISK_SPACE.freeBytes;
   assert.equal(await sent(100), []);
 });

@@ -50,7 +50,7 @@ async function notify(member: Member): Promise<string> {
 async function importRevocation({ engine }: Member, serial: string): Promise<void> {
   const node = engine.operator();
   assert.ok(node !== 'stopped');
-  const items = [{ ca: 'default', serial, revocation: { atMs: 1000, reason: 4 } }];
+  const items = [{ ca: 'main', serial, revocation: { atMs: 1000, reason: 4 } }];
   assert.ok((await node.command({ kind: 'import', items }))?.ok);
 }
 
@@ -124,7 +124,7 @@ test('a revocation that bypasses the core, as in a replay, applies once the data
       kind: REVOKED_SERIAL.name,
       id: serial,
       dot: { origin: 'm.1', seq: 1 },
-      fields: { entries: ['default 1000 4'], added: 2000 },
+      fields: { entries: ['main 1000 4'], added: 2000 },
     };
     await store.commit({ records: [record], forget: [], meta: new Map() });
     driver.fail(new StoreError('failed'));

@@ -157,11 +157,11 @@ test("a new server's setup link creates one administrator, once", async () => {
   };
   assert.is((await login('wrong')).status, 401);
   const { status, body, cookie } = await login(secret);
-  assert.equal([status, body['name'], body['role']], [200, 'admin', 'administrator']);
+  assert.equal([status, body['name'], body['role']], [200, 'founder', 'administrator']);
   assert.match(cookie, /^akamu_\w{8}=[^;]+; Path=\/admin; HttpOnly; SameSite=Strict$/);
   assert.is((await login(secret)).status, 401);
   const mine = await send(a, 'GET', '/admin/session', bearer(body['token']));
-  assert.is(mine.body['name'], 'admin');
+  assert.is(mine.body['name'], 'founder');
 });
 
 test('each route allows only its role and higher ones', async () => {
@@ -344,7 +344,7 @@ test('plaintext requests from another host are rejected, even with a valid token
 test('too many wrong tokens lock out wrong ones, and never the operator', async () => {
   const token = await create('jill', 'auditor');
   const wrong = bearer(token.slice(0, -4).padEnd(token.length, 'A'));
-  for (let i = 0; i < 5; i++)
+  for (let i = 0; i < 6; i++)
     assert.is((await send(a, 'GET', '/admin/session', wrong)).status, 401);
   for (let i = 0; i < 2; i++) {
     const { status, body } = await send(a, 'GET', '/admin/session', wrong);

@@ -12,7 +12,8 @@ import { toPem } from '../../../io/pki/pem.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Context } from '../../cli/command.ts';
 import { adminConfig, type CommandRun, runCommand } from '../../cli/testing/command.ts';
-import { configText, Member } from '../../testing/member.ts';
+import { configText } from '../../testing/installation.ts';
+import { Member } from '../../testing/member.ts';
 import { certified, type Holder, root } from '../acme/validate/testing/device.ts';
 
 const directory = tempDir();
@@ -66,7 +67,7 @@ test('errors are reported before the server is contacted, or come with a fix', a
     [['operator', 'role', 'x', '--role', 'admin'], 2, /did you mean "administrator"/],
     [['operator', 'token', 'x', '--days', '1', '--remove-certificate'], 2, /only to a new token/],
     [['operator', 'role', 'x'], 2, /--role must be one of/],
-    [['operator', 'create', 'x', '--ca', 'lab'], 1, /unknown CA "lab"; use one of: default/],
+    [['operator', 'create', 'x', '--ca', 'old'], 1, /unknown CA "old"; use one of: main/],
     [['operator', 'create', ' x'], 1, /invalid operator name; use 1 to 64 printable/],
     [['operator', 'disable', 'nobody'], 1, /operator not found; check .*: akamu operator/],
   ];
@@ -97,9 +98,9 @@ test('an operator is created, works remotely with a token, and is disabled', asy
   assert.is((await akamu('operator', 'role', 'ci', '--role', 'ca_ra')).err, 'ci is now ca_ra\n');
   assert.match((await away(asCi, 'revoke', 'ab')).err, /certificate not found/);
 
-  const limited = await akamu('operator', 'role', 'ci', '--ca', 'default');
-  assert.is(limited.err, 'ci is now ca_ra for default\n');
-  assert.match((await away(asCi, 'account', 'list')).err, /ci is restricted .* these CAs: def/);
+  const limited = await akamu('operator', 'role', 'ci', '--ca', 'main');
+  assert.is(limited.err, 'ci is now ca_ra for main\n');
+  assert.match((await away(asCi, 'account', 'list')).err, /ci is restricted .* these CAs: main/);
   const raised = await akamu('operator', 'role', 'ci', '--role', 'administrator');
   assert.match(raised.err, /only the auditor and ca_ra roles can be restricted/);
   assert.is((await akamu('operator', 'role', 'ci', '--ca', '*')).err, 'ci is now ca_ra\n');
@@ -171,7 +172,7 @@ test('a missing permission is reported before the confirmation prompt', async ()
   const prompt = (question: string): Promise<string> => Promise.reject(new Error(question));
   for (const [minRole, ...args] of [
     ['ca_ra', 'cert', 'revoke', '--name', 'a.example'],
-    ['ca_operations', 'recall', 'start', '--ca', 'default'],
+    ['ca_operations', 'recall', 'start', '--ca', 'main'],
   ]) {
     for (const more of [[], ['--yes']]) {
       const { code, err } = await runCommand([...args, ...more], { env, prompt });

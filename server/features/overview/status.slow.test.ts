@@ -10,7 +10,8 @@ import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { programVersion } from '../../cli/version.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
-import { BASE_URL, type Member } from '../../testing/member.ts';
+import { BASE_URL } from '../../testing/installation.ts';
+import type { Member } from '../../testing/member.ts';
 import { withMembers } from '../../testing/members.ts';
 import { NODE_A, PEER_B } from '../cluster/testing/status.ts';
 import { newToken } from '../operators/token.ts';
@@ -53,10 +54,10 @@ test('a single node shows its status and its CA, and a limited operator sees onl
     const shown = await akamu('ca', 'show');
     assert.match(shown.out, /^directory +https:\/\/acme\.test\/acme\/directory$/m);
     assert.match(shown.out.replace(/\s/g, ''), fingerprint256);
-    const { chain } = JSON.parse((await akamu('ca', 'show', '--ca', 'default', '--json')).out);
+    const { chain } = JSON.parse((await akamu('ca', 'show', '--ca', 'main', '--json')).out);
     assert.is(chain[1].pem, member.authority.rootPem);
     const unknown = await akamu('ca', 'show', '--ca', 'lab');
-    assert.equal([unknown.code, /choose one of: default/.test(unknown.err)], [1, true]);
+    assert.equal([unknown.code, /choose one of: main/.test(unknown.err)], [1, true]);
 
     const limited = await operatorOf(member, 'ca_ra', ['lab']);
     const { cas, certificates, cluster, findings } = JSON.parse(
@@ -64,7 +65,7 @@ test('a single node shows its status and its CA, and a limited operator sees onl
     );
     assert.equal([cas, certificates, cluster, findings], [[], null, null, []]);
     assert.match((await limited('status')).out, 'no errors or warnings that you can see');
-    assert.not.match((await limited('ca', 'show')).err, 'default');
+    assert.not.match((await limited('ca', 'show')).err, 'main');
   }));
 
 test('an unreachable node makes the status fail, and is named', () =>

@@ -37,7 +37,7 @@ test('a certificate that is for another host, about to expire or without its int
     assert.is(await found('ca.example.com', 85, leafOnly), replace);
     assert.match(
       await found('ca.example.com', 0, leafOnly),
-      'append the intermediate to tls.pem from https://ca.example.com/ca/default/issuer.cer',
+      'append the intermediate to tls.pem from https://ca.example.com/ca/main/issuer.cer',
     );
   }));
 

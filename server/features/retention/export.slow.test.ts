@@ -13,7 +13,7 @@ import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { openReader } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
-import { configOf } from '../../testing/member.ts';
+import { configOf } from '../../testing/installation.ts';
 import { withMembers } from '../../testing/members.ts';
 import { mayHavePruned } from './queries.ts';
 
@@ -49,7 +49,7 @@ test('a mistyped filter fails an export, but an empty period or a removed CA doe
     const file = join(directory, 'archive.jsonl');
     const reversed = '--issued-after 2027-02-01 --issued-before 2027-01-01';
     const typos = ['ca', 'name', 'account', 'key', 'user-agent'].map((name) => `--${name} typo`);
-    for (const filter of [...typos, '--ca default.typo', '--serial abcdefabcdef', reversed]) {
+    for (const filter of [...typos, '--ca main.typo', '--serial abcdefabcdef', reversed]) {
       const args = filter.split(' ');
       const { code, err } = await akamu('cert', 'export', file, ...args);
       assert.match(err, args[0]!);
@@ -58,7 +58,7 @@ test('a mistyped filter fails an export, but an empty period or a removed CA doe
     const counts = {
       '--ca removed': 1,
       '--ca removed --expires-before 2020-01-01': 0,
-      '--ca default': 0,
+      '--ca main': 0,
     };
     for (const [filter, count] of Object.entries(counts)) {
       assert.match(
@@ -72,7 +72,7 @@ test('a mistyped filter fails an export, but an empty period or a removed CA doe
       assert.is(code, 0);
       assert.match(err, /warning: (unknown CA "typo"|--issued-after is later)/);
     }
-    assert.is((await akamu('cert', 'list', '--ca', 'default')).err, 'no results\n');
+    assert.is((await akamu('cert', 'list', '--ca', 'main')).err, 'no results\n');
     assert.is((await akamu('cert', 'list', '--ca', 'removed')).err, '');
   }));
 
@@ -114,11 +114,11 @@ test('an archive has the PEM and the revocation, and is selected by expiry', () 
     assert.not.match(before.err, 'warning');
     const token = join(directory, 'token');
     await akamu('operator', 'create', 'admin', '--role', 'administrator');
-    const limited = await akamu('operator', 'create', 'limited', '--ca', 'default');
+    const limited = await akamu('operator', 'create', 'limited', '--ca', 'main');
     assert.is(limited.code, 0, limited.err);
     writeFileSync(token, limited.out, { mode: 0o600 });
     const partial = await akamu('cert', 'export', `${file}.3`, '--token-file', token);
-    assert.match(partial.err, 'warning: you can export only from these CAs: default');
+    assert.match(partial.err, 'warning: you can export only from these CAs: main');
   }));
 
 test('an export warns only if pruning may have left a gap, even under a withdrawn cutoff', () =>

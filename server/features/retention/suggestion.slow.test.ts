@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { TERMS } from '../../../core/features/acme/records/search-terms.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { runCommand } from '../../cli/testing/command.ts';
-import { configText } from '../../testing/member.ts';
+import { configText } from '../../testing/installation.ts';
 import { withMembers } from '../../testing/members.ts';
 
 const SUGGESTION = 'piling up';

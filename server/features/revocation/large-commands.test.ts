@@ -152,7 +152,7 @@ test('an import of index.txt', async () => {
     'import',
     fileWith('index.txt', lines.join('')),
     '--trust-index',
-    'default',
+    'main',
   ];
   await withEachRefused(/^POST \/admin\/import\/index$/, args);
   await assertOnCrl(serials);

@@ -208,7 +208,7 @@ test('a reason can be given by its code, as the SQL view shows it', async () => 
       `${reason}`,
       '--without-certificate',
       '--ca',
-      'default',
+      'main',
       '--force',
     ]);
   }
@@ -307,7 +307,7 @@ test("another tool's CRL and index.txt bring each reason, including a hold", asy
     ({ name, serial }) => `R\t491231000000Z\t240102030405Z,${name}\t${serial}\tunknown\t/CN=a\n`,
   );
   writeFileSync(path('index.txt'), lines.join(''));
-  await akamuAt(member, ['cert', 'import', path('index.txt'), '--trust-index', 'default']);
+  await akamuAt(member, ['cert', 'import', path('index.txt'), '--trust-index', 'main']);
   await assertPublished(member, [...entries, ...spellings]);
 });
 

@@ -206,6 +206,7 @@ export class StampedStore implements Store {
     clearTimeout(this.#timer);
     clearInterval(this.#idleTimer);
     await this.#stamping?.catch(() => {});
+    this.#recorder = undefined;
     await this.#store.close();
   }
 

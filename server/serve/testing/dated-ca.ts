@@ -23,7 +23,8 @@ import { withEst } from '../../features/enrollment/testing/device.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { START_MS, setClock } from '../../testing/clock.ts';
 import { singleNode } from '../../testing/fixes.ts';
-import { BASE_URL, type Member, standInValidator } from '../../testing/member.ts';
+import { BASE_URL } from '../../testing/installation.ts';
+import { type Member, standInValidator } from '../../testing/member.ts';
 
 export const LATER_MS: number = Date.UTC(2070, 0, 1);
 export const UNVERIFIED = { rejectUnauthorized: false } as const;

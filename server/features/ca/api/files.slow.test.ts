@@ -15,12 +15,13 @@ import { renewalFiles, rootListFile } from '../../../ca/testing/ceremony.ts';
 import { openCa } from '../../../ca/testing/open-ca.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
-import { configOf, type Member } from '../../../testing/member.ts';
+import { configOf } from '../../../testing/installation.ts';
+import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { sharedCopy } from '../key-copies.ts';
 import { plainConfig } from '../plain-config.ts';
 
-const PATH = '/admin/ca/default/files';
+const PATH = '/admin/ca/main/files';
 const caContext = () => ({ nowMs: Date.now(), random: randomBytes });
 
 interface Fixture {
@@ -47,7 +48,7 @@ function withNode(run: (fixture: Fixture) => Promise<void>): Promise<void> {
 
 function caConfigIn(directory: string): AuthorityConfig {
   const config = configOf(directory);
-  return plainConfig(config, config.ca[0]!);
+  return plainConfig(config, config.ca.at(-1)!);
 }
 
 async function logIn(node: Member): Promise<ApiClient> {
@@ -67,9 +68,9 @@ function growRootCrl(config: AuthorityConfig, length: number): void {
 test('an unknown CA is refused with the IDs that exist', () => {
   return withNode(async ({ node }) => {
     const api = await logIn(node);
-    for (const ca of ['a', 'Akamu%20CA', 'default%2Ffirst']) {
+    for (const ca of ['a', 'Akamu%20CA', 'main%2Ffirst']) {
       const [path, body] = [`/admin/ca/${ca}/files`, { pem: node.authority.chainPem }];
-      assert.match((await api.fails('not_found', 'POST', path, body))['fix'], /IDs: default$/);
+      assert.match((await api.fails('not_found', 'POST', path, body))['fix'], /IDs: main$/);
       await api.fails('not_found', 'GET', path);
     }
   });
@@ -106,7 +107,7 @@ test('hundreds of stored files hide neither a new key nor a revocation', () => {
   return withNode(async ({ node, akamuCa }) => {
     // Through the core, which does not parse files.
     const { command } = node.engine.operator() as OperatorSide;
-    const junk = ['a', 'default'].flatMap((ca) => {
+    const junk = ['a', 'main'].flatMap((ca) => {
       return Array.from({ length: 500 }, (_, n) => ({ ca, pem: `note ${n}` }));
     });
     await Promise.all(junk.map((file) => command({ kind: 'add-ca-file', ...file })));
@@ -116,19 +117,19 @@ test('hundreds of stored files hide neither a new key nor a revocation', () => {
       assert.is(code, 0, err);
       if (args[0] === 'root-list') assert.match(out.replace(/\s+/g, ' '), `revoked: ${serial}`);
     }
-    const ca = node.authorities.get('default')!;
+    const ca = node.authorities.get('main')!;
     assert.equal([ca.revocation?.serial, ca.successors.length], [serial, 1]);
   });
 });
 
 test('stored junk is not mistaken for the copy of the first key', () => {
   return withNode(async ({ node }) => {
-    const copy = { ca: 'default/first', atMs: 2, pem: node.authority.chainPem, key: 'sealed' };
+    const copy = { ca: 'main/first', atMs: 2, pem: node.authority.chainPem, key: 'sealed' };
     const junk = ['a note', toPem('CERTIFICATE', Uint8Array.of(1))].map((pem) => {
       return { ...copy, atMs: 1, pem };
     });
     const keyless = { ca: copy.ca, atMs: 1, pem: copy.pem };
-    assert.is(sharedCopy('default', [...junk, keyless, copy]), copy);
+    assert.is(sharedCopy('main', [...junk, keyless, copy]), copy);
   });
 });
 

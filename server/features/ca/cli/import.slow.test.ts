@@ -134,14 +134,14 @@ class Host {
 
   async later(): Promise<LaterFile[]> {
     if (this.#member === undefined) return [];
-    const reply = await this.#member.admin('/admin/ca/default/files');
+    const reply = await this.#member.admin('/admin/ca/main/files');
     return ((await reply.json()) as { files: LaterFile[] }).files;
   }
 
   /** Every key of the CA as a node opens it, oldest first. */
   async keys(later?: readonly LaterFile[]): Promise<readonly CertificateAuthority[]> {
     const files = { keyFile: this.pki.path('ca/key.pem'), certFile: this.pki.path('ca/cert.pem') };
-    const settings = { id: 'default', keyType: 'ec:P-256', commonName: 'CA' } as const;
+    const settings = { id: 'main', keyType: 'ec:P-256', commonName: 'CA' } as const;
     const config = { ...files, ...settings, validityDays: 90, caValidityYears: 10 };
     const caContext = {
       nowMs: Date.now(),
@@ -321,7 +321,7 @@ test('a pending key cannot be imported once the cluster secret has been rotated'
   await host.request(' --new-key', {});
   const { issuer } = await host.latest();
   const [history, secret] = [
-    buildKeyHistory('default', { issuer, parents: [] }, NO_HISTORY),
+    buildKeyHistory('main', { issuer, parents: [] }, NO_HISTORY),
     firstSecret(issuer.key),
   ];
   const state = { history, secret, later: await host.later() };
@@ -419,7 +419,7 @@ test('a key that both roots certified outlives the retirement of the old one', a
 test('a new chain must suit the root that clients hold, even after it was reissued', async () => {
   const host = Host.under('reissued', PATH_LENGTH_1);
   const store = await openSqlite(SCHEMA, host.pki.path('a.db'));
-  const meta = rootMetadata(new Map([['default', { ...(await host.latest()), successors: [] }]]));
+  const meta = rootMetadata(new Map([['main', { ...(await host.latest()), successors: [] }]]));
   await store.commit({ records: [], forget: [], meta });
   await store.close();
   const old = parseCertificate(fromPem(host.root)[0]!.der);

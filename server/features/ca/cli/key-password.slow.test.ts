@@ -86,7 +86,7 @@ test("a key in next_key_files gets the node's password from ca encrypt", () =>
     assert.match(lines.join(), /next\.enc: .* akamu ca encrypt --old-password-file FILE/);
     assert.match(await old.run('ca encrypt', 1), /next\.enc: .* --old-password-file FILE/);
     await old.run('ca encrypt --old-password-file @next.password');
-    assert.is((await old.start('b')).caWatch.source.nextKeys.of('default').length, 1);
+    assert.is((await old.start('b')).caWatch.source.nextKeys.of('main').length, 1);
   }));
 
 test.run();

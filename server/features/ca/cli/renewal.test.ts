@@ -14,7 +14,7 @@ import { Member } from '../../../testing/member.ts';
 const directory = tempDir();
 const at = (name: string): string => join(directory, name);
 
-const NAMES = { id: 'default', keyType: 'ec:P-256', commonName: 'CA' } as const;
+const NAMES = { id: 'main', keyType: 'ec:P-256', commonName: 'CA' } as const;
 const TIMES = { validityDays: 90, caValidityYears: 10 };
 const YEAR_MS = 365.25 * 86_400_000;
 
@@ -67,7 +67,7 @@ test('an issuing certificate is revoked by serial prefix, and an unknown one is 
   writeFileSync(
     at('running.toml'),
     `[admin]\nlisten_addr = "127.0.0.1:${member.port}"
-[ca]\nkey_file = "${join(files, 'key.pem')}"\ncert_file = "${join(files, 'cert.pem')}"\n`,
+[ca]\nid = "main"\nkey_file = "${join(files, 'key.pem')}"\ncert_file = "${join(files, 'cert.pem')}"\n`,
   );
   const revoke = (serial: string, isTerminal = false): Promise<CommandRun> => {
     return runCommand(['ca', 'root-list', '--revoke', serial, '--config', at('running.toml')], {
@@ -80,11 +80,11 @@ test('an issuing certificate is revoked by serial prefix, and an unknown one is 
   assert.equal([wrong.code, wrong.out.trim().endsWith('revoked: 1234')], [0, true], wrong.err);
   assert.is(
     wrong.err,
-    `warning: 1234 is not a known intermediate certificate; the root of CA default has signed: ${serial}\n`,
+    `warning: 1234 is not a known intermediate certificate; the root of CA main has signed: ${serial}\n`,
   );
   const right = await revoke(serial.slice(0, 12).toUpperCase());
   assert.match(right.out, `revoked: 1234, ${serial}\n`);
-  assert.match(right.err, 'this stops CA default from issuing');
+  assert.match(right.err, 'this stops CA main from issuing');
   const shown = await revoke('5678', true);
   assert.match(shown.err, 'warning: 5678');
   assert.not.match(shown.out + shown.err, /.{81}/);

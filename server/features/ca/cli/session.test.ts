@@ -16,7 +16,7 @@ test('forbid_key_replication stops the command, and the server enforces it too',
     host.settings = '';
     assert.match(await host.run(RENEW), /^1 .*no key is accepted/);
     await caWatch.refresh();
-    assert.equal(caWatch.source.files, []);
+    assert.not(caWatch.source.files.some(({ key }) => key));
   }));
 
 test('a key is not sealed under a cluster secret that the server has replaced', () =>
@@ -33,7 +33,7 @@ test('a key is not sealed under a cluster secret that the server has replaced', 
     copyFileSync(host.path('outdated'), secret.file);
     assert.match(await host.run(RENEW, { env }), /^1 .*does not have the current cluster secret/);
     await caWatch.refresh();
-    assert.equal(caWatch.source.files, []);
+    assert.not(caWatch.source.files.some(({ key }) => key));
   }));
 
 test.run();

@@ -9,7 +9,8 @@ import { openCa } from '../../../ca/testing/open-ca.ts';
 import type { Context } from '../../../cli/command.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import type { Config } from '../../../config/config.ts';
-import { configOf, configText, type Member } from '../../../testing/member.ts';
+import { configOf, configText } from '../../../testing/installation.ts';
+import type { Member } from '../../../testing/member.ts';
 import { type Start, withMembers } from '../../../testing/members.ts';
 import { plainConfig } from '../plain-config.ts';
 
@@ -18,9 +19,9 @@ export function withHost(use: (host: Host) => Promise<void>): Promise<void> {
 }
 
 export class Host {
-  /** TOML that continues the first `[[ca]]` section. */
+  /** TOML that continues the default CA's section. */
   settings = '';
-  /** Takes the place of the first CA's `key_file`, for the commands only. */
+  /** Takes the place of the default CA's `key_file`, for the commands only. */
   keyFile: string | undefined;
   readonly #start: Start;
   readonly #directory: string;
@@ -71,15 +72,13 @@ export class Host {
       ? `unix:${this.path('none.sock')}`
       : `127.0.0.1:${this.node.port}`;
     const sections = [
-      'listen_addr = "127.0.0.1:8443"',
-      configText(this.#directory, this.settings),
-      ...(this.settings.includes('[server]') ? [] : ['[server]']),
-      `cluster_secret_file = "${this.path('a/cluster-secret.pem')}"`,
+      `[server]\ncluster_secret_file = "${this.path('a/cluster-secret.pem')}"`,
       `[admin]\nlisten_addr = "${admin}"`,
       `[database]\nurl = "sqlite://${this.path('a.db')}"`,
     ];
     const keyFile = this.path('ca/key.pem');
-    writeFileSync(file, sections.join('\n').replace(keyFile, this.keyFile ?? keyFile));
+    const text = configText(this.#directory, this.settings, sections.join('\n'));
+    writeFileSync(file, `listen_addr = "127.0.0.1:8443"\n${text.replace(keyFile, this.keyFile ?? keyFile)}`);
     const { code, out, err } = await runCommand([...line.split(' '), '--config', file], context);
     return `${code} ${err}${out}`.replace(/\s+/g, ' ');
   }
@@ -87,10 +86,10 @@ export class Host {
   /** The first arguments of the functions in server/ca/testing/ceremony.ts. */
   ceremony(nowMs: number = Date.now()) {
     const { config } = this;
-    return [plainConfig(config, config.ca[0]!), { nowMs, random: randomBytes }] as const;
+    return [plainConfig(config, config.ca.at(-1)!), { nowMs, random: randomBytes }] as const;
   }
 
-  /** Overwrites the first CA's files with a new intermediate under the same root. */
+  /** Overwrites the default CA's files with a new intermediate under the same root. */
   replaceFiles(): OpenedCa {
     for (const name of ['ca/key.pem', 'ca/cert.pem']) rmSync(this.path(name));
     return openCa(...this.ceremony());

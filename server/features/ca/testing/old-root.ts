@@ -6,7 +6,8 @@ import * as assert from 'uvu/assert';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import type { Context } from '../../../cli/command.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
-import { configText, type Member, type MemberOptions } from '../../../testing/member.ts';
+import { configText } from '../../../testing/installation.ts';
+import type { Member, MemberOptions } from '../../../testing/member.ts';
 import { type Start, withMembers } from '../../../testing/members.ts';
 
 interface CrlOptions {
@@ -97,7 +98,7 @@ export class OldRoot {
     const admin = this.#node ? `127.0.0.1:${this.#node.port}` : `unix:${directory}/none.sock`;
     const rest = `[admin]\nlisten_addr = "${admin}"\n[database]\nurl = "sqlite://${directory}/a.db"`;
     const config = this.pki.path('akamu.toml');
-    writeFileSync(config, `${configText(directory, this.settings)}\n${rest}`);
+    writeFileSync(config, configText(directory, this.settings, rest));
     const words = line.split(' ').map((word) => word.replace(/^@/, `${directory}/`));
     const run = await runCommand([...words, '--config', config], context);
     assert.is(run.code, code, `${line}: ${run.err}${run.out}`);
@@ -105,7 +106,7 @@ export class OldRoot {
   }
 
   /** The entries of the root CRL that a node serves, as `serial/reason`. */
-  async served(node: Member = this.#node!, id = 'default'): Promise<string[] | undefined> {
+  async served(node: Member = this.#node!, id = 'main'): Promise<string[] | undefined> {
     await node.caWatch.refresh();
     const { rootList } = node.authorities.get(id)!;
     return rootList?.revoked.map(({ serial, reason }) => `${serial}/${reason}`).sort();

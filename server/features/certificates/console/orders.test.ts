@@ -10,7 +10,7 @@ import type { Viewer } from '../../../console/frame.ts';
 import { openReader } from '../../../node/store.ts';
 import { ROUTES } from '../../../routes.ts';
 import { databaseConfig } from '../../../testing/config.ts';
-import { BASE_URL } from '../../../testing/member.ts';
+import { BASE_URL } from '../../../testing/installation.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { findAudit } from '../../audit/queries.ts';
 import { findOrders, showOrder } from '../queries/orders.ts';

@@ -9,7 +9,8 @@ import { SigningKey } from '../../../../tools/rig/signing-key.ts';
 import { ApiClient, Coverage } from '../../../api/testing/api-client.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { fixSuite } from '../../../testing/fixes.ts';
-import { BASE_URL, standInValidator } from '../../../testing/member.ts';
+import { BASE_URL } from '../../../testing/installation.ts';
+import { standInValidator } from '../../../testing/member.ts';
 import { FileNode } from '../../cluster/testing/file-node.ts';
 import { akamu, Device, json, send, withEst } from '../../enrollment/testing/device.ts';
 

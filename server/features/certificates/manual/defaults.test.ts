@@ -13,7 +13,8 @@ import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { runExpecting } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
-import { configText, Member } from '../../../testing/member.ts';
+import { configText } from '../../../testing/installation.ts';
+import { Member } from '../../../testing/member.ts';
 import { keyOptionsOf } from './files/options.ts';
 
 const directory = tempDir();

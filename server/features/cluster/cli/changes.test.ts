@@ -8,7 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runCommand } from '../../../cli/testing/command.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
-import { configText } from '../../../testing/member.ts';
+import { configText } from '../../../testing/installation.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { newToken } from '../../operators/token.ts';
 import { resolveName } from './changes.ts';
@@ -44,7 +44,7 @@ test('too many CA changes to check are kept, and do not hold up the other change
     const file = join(directory, 'akamu.toml');
     writeFileSync(
       file,
-      `${configText(directory)}\n[admin]\nlisten_addr = "127.0.0.1:${member.port}"`,
+      configText(directory, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"`),
     );
     const run = (line: string) => runCommand([...line.split(' '), '--config', file]);
     await run('eab create');

@@ -15,7 +15,8 @@ import { NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { configAt, put } from '../../../cli/testing/node-directory.ts';
 import { loadConfig, readConfig } from '../../../testing/config.ts';
-import { BASE_URL, Member } from '../../../testing/member.ts';
+import { BASE_URL } from '../../../testing/installation.ts';
+import { Member } from '../../../testing/member.ts';
 import { sharedSettings } from '../shared-settings.ts';
 
 const test = skipIf(
@@ -51,8 +52,10 @@ test.after(async ({ member }) => {
 });
 
 function copyCa(from: string, files: readonly string[] = ['key', 'cert', 'root']): void {
-  mkdirSync('data/ca', { recursive: true });
-  for (const file of files) copyFileSync(join(from, 'ca', `${file}.pem`), `data/ca/${file}.pem`);
+  for (const [source, target] of [['ca', 'data/ca'], ['lab', 'data/ca/lab']] as const) {
+    mkdirSync(target, { recursive: true });
+    for (const file of files) copyFileSync(join(from, source, `${file}.pem`), `${target}/${file}.pem`);
+  }
 }
 
 function joinFrom(url: string, ...options: readonly string[]): Promise<CommandRun> {

@@ -92,7 +92,7 @@ test('too many origins for one read, and maxed-out counters, stop no node', asyn
   const digest = { day: 0, sum: null };
   const vector = Array.from({ length: 9_000 }, (_, i) => [`o${10_000 + i}.1`, 1]);
   hand({ complete: { vector, digest } });
-  deliver([['crl', 'default', { number: MAX }]]);
+  deliver([['crl', 'main', { number: MAX }]]);
   const flood = Array.from({ length: 2_000 }, (_, i) => ['future', `f${i}`, { 'x-a': i }] as const);
   deliver(flood);
   const requests = Array.from({ length: 8 }, () =>

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { processSampler } from '../../../../io/process-sampler.ts';
 import { textLog } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings, PEER_DOWN } from '../../../../io/testing/warnings.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
@@ -99,6 +100,7 @@ ${gossip}\n`;
   /** First creates each CA that is new in its config file, as its operator would. */
   async launch(): Promise<void> {
     const write = (line: string) => this.lines.push(line);
+    allowWarnings('listen_addr accepts only local connections', 'this node is new');
     const loaded = loadConfig(this.file);
     if (!loaded.ok) throw new Error(renderErrors(loaded.errors));
     for (const ca of loaded.config.ca.filter(({ id }) => !this.#hadCas.has(id))) {
@@ -138,6 +140,7 @@ ${gossip}\n`;
   }
 
   async stop(): Promise<void> {
+    allowWarnings(PEER_DOWN);
     await running.get(this)?.close();
     running.delete(this);
   }

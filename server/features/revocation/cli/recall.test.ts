@@ -84,7 +84,7 @@ function listLengths(recall: string): Promise<number[]> {
 test('invalid input is a usage error, and an empty selection is reported', async () => {
   for (const [args, expected] of [
     [['cert', 'list', '--progress', 'waiting'], /--progress needs --recall/],
-    [['recall', 'start'], /select certificates with a filter; --ca default selects all/],
+    [['recall', 'start'], /select certificates with a filter; --ca main selects all/],
     [
       ['recall', 'start', '--ca', 'x', '--revoke-in', 'soon'],
       /--revoke-in must be a number of days/,
@@ -197,7 +197,7 @@ test('an interrupted recall reports its progress and how to resume', async () =>
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   const other = adminConfig(directory, port);
-  const start = ['recall', 'start', '--ca', 'default', '--as', 'r8', '--yes', '--config', other];
+  const start = ['recall', 'start', '--ca', 'main', '--as', 'r8', '--yes', '--config', other];
   const { code, err } = await runCommand(start);
   server.close();
   assert.is(code, 1);

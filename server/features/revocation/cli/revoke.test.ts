@@ -65,9 +65,9 @@ test('invalid values are usage errors that list the valid ones', async () => {
     ],
     [['revoke', 'ab', '--reason', '-1'], /not an RFC 5280 revocation reason/],
     [['revoke', 'ab', '--without-certificate'], /needs --ca/],
-    [['revoke', 'ab', '--ca', 'default'], /--ca needs --without-certificate/],
-    [['revoke', 'a.pem', '--without-certificate', '--ca', 'default'], /not a file/],
-    [['cert', 'revoke', '--without-certificate', '--ca', 'default', '--yes'], /needs a serial/],
+    [['revoke', 'ab', '--ca', 'main'], /--ca needs --without-certificate/],
+    [['revoke', 'a.pem', '--without-certificate', '--ca', 'main'], /not a file/],
+    [['cert', 'revoke', '--without-certificate', '--ca', 'main', '--yes'], /needs a serial/],
     [['cert', 'revoke', 'ab', '--without-certificate', '--name', 'a'], /not both/],
     [['cert', 'revoke', 'ann'], /akamu cert revoke --exact-name ann/],
     [['account', 'deactivate'], /argument ID: Account ID \(the last part of the account URL\)/],
@@ -194,7 +194,7 @@ test('a line of index.txt without a certificate is revoked as advised, or vouche
   ];
   assert.equal(await importLines(...lines), ['CN=leaver', 'CN=stayer']);
   const { err } = await akamu('revoke', '0x000A', '--reason', '1');
-  const revoked = await akamu(.../run: akamu (.*)/.exec(err)![1]!.split(' '));
+  const revoked = await akamu(.../run: akamu (.*)/.exec(err)![1]!.replace('CA', 'main').split(' '));
   assert.match(revoked.err, /not blocked.*0a \(\/CN=leaver\) is revoked .* keyCompromise/s);
   assert.match((await akamu('audit', 'list', '--json')).out, 'CN=leaver');
   await akamu('cert', 'vouch', '--yes');
@@ -231,14 +231,14 @@ test('revoking by name points to lost certificates, even those that were vouched
     return err.match(/(?<=akamu )revoke .* superseded/g) ?? [];
   };
   for (const command of await advice())
-    assert.match((await akamu('cert', ...command.split(' '))).err, /^1[ab] \(\/CN=Jürgen/);
+    assert.match((await akamu('cert', ...command.replace('CA', 'main').split(' '))).err, /^1[ab] \(\/CN=Jürgen/);
   assert.equal(await advice(), []);
   const { out } = await akamu('audit', 'list', '--text', 'Jürgen');
   assert.is(out.match(/revoked certificate/g)?.length, 2);
 });
 
 test('a serial number that nothing confirms is revoked with a warning', async () => {
-  const { code, err } = await akamu('revoke', '2f', '--without-certificate', '--ca', 'default');
+  const { code, err } = await akamu('revoke', '2f', '--without-certificate', '--ca', 'main');
   assert.is(code, 0);
   assert.match(err, 'check it for typos');
 });
@@ -263,7 +263,7 @@ test('a missed renewal is dismissed by revoking the expired certificate', async 
     const client = new AcmeClient();
     await client.register(alone);
     await client.certificate([alone], 'retired.example.com');
-    days = 91;
+    days = 81;
     assert.match((await missed('list')).out, /expired +retired\.example\.com/);
     assert.match((await akamuAt(alone.port, ['stats'])).out, /^1 expired unrenewed .* missed$/m);
     assert.match((await missed('revoke', '--yes')).err, '1 certificate revoked');

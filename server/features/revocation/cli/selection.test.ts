@@ -116,7 +116,7 @@ test('a dry run names the certificates, and revokes none', async () => {
   assert.equal(await plan(' --name', 'ann.test'), serials);
   assert.is((await akamu('cert revoke --dry-run', 'ab'.repeat(16))).code, 1);
   assert.is(
-    (await akamu('cert revoke --dry-run --without-certificate --ca default', 'ab')).code,
+    (await akamu('cert revoke --dry-run --without-certificate --ca main', 'ab')).code,
     2,
   );
 });

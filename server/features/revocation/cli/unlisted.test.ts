@@ -1,6 +1,5 @@
 // What the commands say about certificates whose CA is no longer configured, and so has no CRL.
 
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
@@ -13,8 +12,8 @@ const serials = new Map<string, string>();
 let member: Member;
 
 async function startWith(id: string, names: readonly string[]): Promise<void> {
-  const caDirectory = join(directory, id);
-  member = await Member.start({ directory, name: 'a', caDirectory, settings: `id = "${id}"` });
+  const files = `key_file = "${directory}/${id}/key.pem"\ncert_file = "${directory}/${id}/cert.pem"`;
+  member = await Member.start({ directory, name: 'a', settings: `id = "${id}"\n${files}` });
   const client = new AcmeClient();
   await client.register(member);
   for (const name of names) {

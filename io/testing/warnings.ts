@@ -1,0 +1,70 @@
+// Fails a test on any warning, error or tolerated failure that it has not allowed.
+// Invariant: an allowance covers what its test and the earlier ones of its file have started, such
+// as a shared node, and nothing that a later test starts. One outside a test covers the whole file.
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { appendFileSync } from 'node:fs';
+
+type Pattern = string | RegExp;
+
+/** A busy or nearly full machine can cause these in any test. */
+const OF_THE_MACHINE: readonly Pattern[] = [
+  'slow peer is delaying requests',
+  'acknowledging writes that no peer has stored',
+  'code="disk-low"',
+];
+
+/** What nodes log while a peer is down. */
+export const PEER_DOWN: RegExp =
+  /gossip: (?:peer is unreachable|no KEM key for peer|peer may be missing)/;
+
+/** The number of the test that started the current work. */
+const starter = new AsyncLocalStorage<number>();
+let testNumber = 0;
+let fileStart = 0;
+let isInTest = false;
+let allowed: { readonly pattern: Pattern; readonly upTo: number }[] = [];
+const unexpected = new Set<string>();
+
+function matches(text: string, pattern: Pattern): boolean {
+  return typeof pattern === 'string' ? text.includes(pattern) : pattern.test(text);
+}
+
+/** Allows these from now on. A string matches any line that contains it. */
+export function allowWarnings(...patterns: readonly Pattern[]): void {
+  const upTo = isInTest ? testNumber : Infinity;
+  allowed.push(...patterns.map((pattern) => ({ pattern, upTo })));
+}
+
+/** For a test that waits for a line, which may have been logged already. */
+export function expectWarning(pattern: Pattern): void {
+  allowWarnings(pattern);
+  for (const text of unexpected) if (matches(text, pattern)) unexpected.delete(text);
+}
+
+export function reportWarning(text: string): void {
+  const from = starter.getStore() ?? fileStart;
+  const isAllowed = allowed.some(({ pattern, upTo }) => from <= upTo && matches(text, pattern));
+  if (from >= fileStart && !isAllowed) unexpected.add(text);
+}
+
+/** Runs a test file, and from then on ignores whatever earlier files have left running. */
+export function watchFile(run: () => Promise<void>): Promise<void> {
+  [fileStart, allowed] = [++testNumber, []];
+  unexpected.clear();
+  allowWarnings(...OF_THE_MACHINE);
+  return starter.run(fileStart, run);
+}
+
+export async function watchTest(run: () => unknown, name = ''): Promise<void> {
+  isInTest = true;
+  try {
+    await starter.run(++testNumber, run);
+    if (process.env['DUMP']) { for (const t of unexpected) appendFileSync(process.env['DUMP'], JSON.stringify([(globalThis as any).FILE, name, t]) + '\n'); return; }
+    if (unexpected.size > 0)
+      throw new Error(`fix these, or pass them to allowWarnings:\n${[...unexpected].join('\n')}`);
+  } finally {
+    isInTest = false;
+    unexpected.clear();
+  }
+}
