@@ -60,7 +60,14 @@ export async function watchTest(run: () => unknown, name = ''): Promise<void> {
   isInTest = true;
   try {
     await starter.run(++testNumber, run);
-    if (process.env['DUMP']) { for (const t of unexpected) appendFileSync(process.env['DUMP'], JSON.stringify([(globalThis as any).FILE, name, t]) + '\n'); return; }
+    if (process.env['DUMP']) {
+      for (const t of unexpected)
+        appendFileSync(
+          process.env['DUMP'],
+          JSON.stringify([(globalThis as any).FILE, name, t]) + '\n',
+        );
+      return;
+    }
     if (unexpected.size > 0)
       throw new Error(`fix these, or pass them to allowWarnings:\n${[...unexpected].join('\n')}`);
   } finally {

@@ -301,7 +301,7 @@ test('errors have a code, including those that no route produces', () => {
       .fails('unsupported_media_type', 'POST', '/admin/reload');
 
     const wrong = api.as(token.slice(0, -43) + 'A'.repeat(43));
-    for (let i = 0; i < 5; i++) await wrong.fails('invalid_credentials', 'GET', '/admin/certs');
+    for (let i = 0; i < 6; i++) await wrong.fails('invalid_credentials', 'GET', '/admin/certs');
     await wrong.fails('locked_out', 'GET', '/admin/certs');
 
     const { settled } = node.audit;

@@ -39,7 +39,9 @@ test.before(async () => {
     const eabKey = await post('/admin/eab', { kid: ca });
     await client.register(node, { contact: ['mailto:ops@example.com'] }, eabKey);
     for (const path of ['', '/admin/revoke', `/admin/recalls/${ca}`]) {
-      const serial = (await client.certificate([node], 'www.example.com')).url.split(/[/?]/).findLast((each) => /^[\da-f]{32}$/.test(each));
+      const serial = (await client.certificate([node], 'www.example.com')).url
+        .split(/[/?]/)
+        .findLast((each) => /^[\da-f]{32}$/.test(each));
       if (path) await post(path, path.endsWith(ca) ? { serials: [serial] } : { serial });
     }
   }
@@ -64,7 +66,9 @@ function filtersOf({ path, routes, hasFilters, load, search }: ConsolePage): str
   const filters = Object.entries(hasFilters || load ? query : {})
     .filter(([name]) => !['after', 'format', 'limit', 'pem', 'total', 'suggest'].includes(name))
     .map(([name, { example }]) => ({ ...needed, [name]: matching[name] ?? String(example) }));
-  return [...filters, ...(search ? [{ find: 'www' }] : [])].map((filter) => `${UI}${path}?${new URLSearchParams(filter)}`);
+  return [...filters, ...(search ? [{ find: 'www' }] : [])].map(
+    (filter) => `${UI}${path}?${new URLSearchParams(filter)}`,
+  );
 }
 
 /** Opens every filter, and follows the links of the unfiltered pages. Returns the pages that it saw. */
@@ -83,7 +87,9 @@ async function crawl(browser: CookieBrowser): Promise<ReadonlySet<ConsolePage>> 
   };
   let links = [`${UI}/`, ...PAGES.flatMap(filtersOf)];
   for (let batch = 0; batch < MAX_BATCHES && links.length > 0; batch++)
-    links = [...(await Promise.all(links.splice(0, AT_ONCE).map(open))).flat(), ...links].filter((link) => !seen.has(link));
+    links = [...(await Promise.all(links.splice(0, AT_ONCE).map(open))).flat(), ...links].filter(
+      (link) => !seen.has(link),
+    );
   assert.equal(links, [], 'every link must be followed');
   return shown;
 }
@@ -100,7 +106,10 @@ for (const [index, viewer] of VIEWERS.entries()) {
     if (!isAdministrator) allowWarnings('access denied');
     const shown = await crawl(browser);
     const expected = isAdministrator ? /^not_enabled:/ : /^(?:not_enabled|permission_denied):/;
-    assert.equal(failures.filter((each) => !expected.test(each)), []);
+    assert.equal(
+      failures.filter((each) => !expected.test(each)),
+      [],
+    );
     const missed = PAGES.filter((page) => !shown.has(page)).map(({ path }) => path);
     if (isAdministrator) assert.equal(missed, []);
   });

@@ -13,7 +13,14 @@ import { makeCsr } from '../../io/pki/x509/make-csr.ts';
 import { FaultyProvider } from '../../tools/rig/faulty-provider.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { FileNode } from '../features/cluster/testing/file-node.ts';
-import { akamu, certificatesIn, createKey, Device, json, send } from '../features/enrollment/testing/device.ts';
+import {
+  akamu,
+  certificatesIn,
+  createKey,
+  Device,
+  json,
+  send,
+} from '../features/enrollment/testing/device.ts';
 import { Issuer, section } from '../features/enrollment/testing/issuer.ts';
 import { JANE, logIn, peopleSettings, unpack } from '../features/enrollment/testing/person.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
@@ -58,11 +65,17 @@ function csrFor(commonName: string): string {
 }
 
 function chainIn(pem: string): X509Certificate[] {
-  return pem.match(/-----BEGIN CERT.*?END CERTIFICATE-----/gs)!.map((each) => new X509Certificate(each));
+  return pem
+    .match(/-----BEGIN CERT.*?END CERTIFICATE-----/gs)!
+    .map((each) => new X509Certificate(each));
 }
 
 /** Without a profile, the order goes to the CA's own directory. */
-async function order(ca: string, fields: { profile?: string; 'auto-renewal'?: object } = {}, form = '') {
+async function order(
+  ca: string,
+  fields: { profile?: string; 'auto-renewal'?: object } = {},
+  form = '',
+) {
   const client = new AcmeClient(fields.profile ? '/acme' : `/acme/${ca}`);
   await client.register(node.server);
   const { url, pem } = await client.certificate([node.server], 'www.net.test', fields);
@@ -112,8 +125,10 @@ const WAYS: Record<string, Way> = {
     return order(ca, { 'auto-renewal': { 'end-date': end, lifetime: 86_400 } });
   },
   'cert sign': (ca) => written('cert sign @csr --ca', ca),
-  'cert create': (ca) => written('cert create nas.net.test --key-type ed25519 --profile', `${ca}-web`),
-  'cert renew': async (ca) => written('cert renew', (await written('cert sign @csr --ca', ca))[0]!.serialNumber),
+  'cert create': (ca) =>
+    written('cert create nas.net.test --key-type ed25519 --profile', `${ca}-web`),
+  'cert renew': async (ca) =>
+    written('cert renew', (await written('cert sign @csr --ca', ca))[0]!.serialNumber),
   'ca sign': (ca) => written('ca sign @csr --name-constraints net.test --yes --ca', ca),
 };
 
@@ -126,7 +141,10 @@ for (const ca of [MAIN_CA, LAB_CA]) {
       const chain = [leaf!, ...others.filter(({ raw }) => !raw.equals(root.raw)), root];
       for (const [at, parent] of chain.slice(1).entries()) {
         const isSigned = chain[at]!.checkIssued(parent) && chain[at]!.verify(parent.publicKey);
-        assert.ok(isSigned, `${chain[at]!.issuer} must be followed by it, not by ${parent.subject}`);
+        assert.ok(
+          isSigned,
+          `${chain[at]!.issuer} must be followed by it, not by ${parent.subject}`,
+        );
       }
       if (leaf!.ca) return;
       assert.is((await json(node, 'cert', 'show', leaf!.serialNumber)).ca, ca);

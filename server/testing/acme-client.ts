@@ -26,20 +26,20 @@ export class AcmeClient {
 
   /** `prefix` selects a CA, as in `/acme/lab`. */
   constructor(prefix = '/acme') {
-this.#client = new Client(`${BASE_URL}${prefix}/directory`, {
-    transport: {
-      get: (path) => send(this.nonceFrom?.() ?? this.#node, 'GET', path),
-      post: (path, body) => send(this.#node, 'POST', path, body, this.sender),
-      close: () => {},
-    },
-    post: (url, payload) => this.post(this.#nextNode(), url, payload),
-    // A member's validator accepts every challenge.
-    solver: { present: ({ challenges }) => challenges[0]! },
-    pollsOrder: true,
-    failFast: true,
-    maxNonceRetries: 4,
-  });
-}
+    this.#client = new Client(`${BASE_URL}${prefix}/directory`, {
+      transport: {
+        get: (path) => send(this.nonceFrom?.() ?? this.#node, 'GET', path),
+        post: (path, body) => send(this.#node, 'POST', path, body, this.sender),
+        close: () => {},
+      },
+      post: (url, payload) => this.post(this.#nextNode(), url, payload),
+      // A member's validator accepts every challenge.
+      solver: { present: ({ challenges }) => challenges[0]! },
+      pollsOrder: true,
+      failFast: true,
+      maxNonceRetries: 4,
+    });
+  }
 
   /** The account URL. */
   get kid(): string {

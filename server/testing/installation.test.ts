@@ -9,11 +9,14 @@ import { configOf } from './installation.ts';
 /** Why a setting keeps its default value. */
 const DEFAULTS: Record<string, RegExp> = {
   'one CA must be the default': /is_default/,
-  'member.ts sets it for each node': /^(listen_addr|admin\.listen_addr|database\.|log\.|tls\.enabled|mtc\.)/,
+  'member.ts sets it for each node':
+    /^(listen_addr|admin\.listen_addr|database\.|log\.|tls\.enabled|mtc\.)/,
   'it would refuse the clients of most tests':
     /name_constraints|caa_identities|allowed_names|external_account|proxy_protocol|protocols|listen_only/,
-  'it would turn off what other tests observe': /record_clients|forbid_key|require_encrypted|private_ips|^debug/,
-  'it needs files or servers of the test': /next_key_files|eab_keys|_bypass|^(attestation|email_challenge|notices|outbound)\./,
+  'it would turn off what other tests observe':
+    /record_clients|forbid_key|require_encrypted|private_ips|^debug/,
+  'it needs files or servers of the test':
+    /next_key_files|eab_keys|_bypass|^(attestation|email_challenge|notices|outbound)\./,
 };
 
 function valuesOf(config: unknown, name: string): unknown[] {
@@ -30,7 +33,10 @@ test('the shared installation has no default value without a reason', () => {
     return usual !== undefined && valuesOf(shared, name).some(isUsual);
   });
   const reasons = Object.values(DEFAULTS);
-  assert.equal(unchanged.filter((name) => !reasons.some((each) => each.test(name))), []);
+  assert.equal(
+    unchanged.filter((name) => !reasons.some((each) => each.test(name))),
+    [],
+  );
 });
 
 test.run();

@@ -224,17 +224,18 @@ test('a modified or removed line is detected', async () => {
 test('an export has every entry, verifies, and overwrites no file', async () => {
   const single = await Member.start({ directory, name: 'single' });
   try {
+    // The start has audited a file of each CA.
     for (let n = 1; n <= 12_000; n++) {
       single.audit.report(acmeEvent({ kind: 'eab-listed', kid: String(n) }));
       if (n % 4_000 === 0) await single.audit.settled();
     }
     const copy = join(directory, 'export.jsonl.gz');
-    assert.match((await akamu(single, 'audit', 'export', copy)).err, 'wrote 12000 entries');
+    assert.match((await akamu(single, 'audit', 'export', copy)).err, 'wrote 12002 entries');
     assert.match((await akamu(single, 'audit', 'export', copy)).err, 'already exists');
     const unknown = await akamu(single, 'audit', 'export', `${copy}.2`, '--node', 'nobody');
     assert.match(unknown.err, 'node "nobody" has no audit log');
     const { out } = await akamu(single, 'audit', 'verify');
-    assert.match(out, 'lines 1 to 12000 are intact');
+    assert.match(out, 'lines 1 to 12002 are intact');
     assert.is((await akamu(single, 'audit', 'verify', '--file', copy)).out, out);
     const since = (date: string) => akamu(single, 'audit', 'export', `${copy}.2`, '--since', date);
     assert.is((await since('soon')).code, 2);

@@ -94,7 +94,8 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: Sent
       // An ID with a slash is no CA's: nodes store such files by themselves (ca/stored-format.ts).
       String(id).includes('/')
         ? 'replicated the CA file {id}'
-        : (CA_FILES.get(contents) ?? 'installed a CA certificate, CRL or signing request for CA {id}'),
+        : (CA_FILES.get(contents) ??
+          'installed a CA certificate, CRL or signing request for CA {id}'),
     'ca: intermediate renewed': 'renewed the intermediate of CA {id}',
     'ca: chain changed': 'changed the chain of CA {id}',
     'ca: new intermediate key added': 'added a new key to CA {id}',

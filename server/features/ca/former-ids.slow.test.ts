@@ -135,10 +135,7 @@ test('a CA whose files were replaced keeps its first key', () =>
     host.settings = PROD;
     for (let starts = 0; starts < 2; starts++) {
       const { issuer, formerIds, successors } = await host.startOnce();
-      assert.equal(
-        [issuer.keyId, formerIds, successors.length],
-        [first.issuer.keyId, ['main'], 1],
-      );
+      assert.equal([issuer.keyId, formerIds, successors.length], [first.issuer.keyId, ['main'], 1]);
     }
   }));
 
@@ -226,9 +223,7 @@ test('a node that still has the old ID, and one that joins later, learn both IDs
     for (const node of [a, b, c]) {
       const listsBoth = async (): Promise<boolean> => {
         await node.caWatch.refresh();
-        return (
-          (await crl(node, 'main'))?.length === 2 && (await crl(node, 'prod'))?.length === 2
-        );
+        return (await crl(node, 'main'))?.length === 2 && (await crl(node, 'prod'))?.length === 2;
       };
       await until(listsBoth, () => node.lines.join('\n'));
     }

@@ -90,7 +90,7 @@ test('a change that fails halfway is an error, and is applied once it can be', (
     }
     engine.configure = configure;
     assert.equal(await findings(node), []);
-    assert.is(engine.running!.node.context.policy.cas.length, 2);
+    assert.is(engine.running!.node.context.policy.cas.length, 3);
   }));
 
 test('a next key that does not open is a warning until it is replaced or unlisted', () =>
@@ -118,7 +118,10 @@ test('a password that protects nothing is a warning until the key is encrypted',
     writeFileSync(host.path('password'), 'a long enough password', { mode: 0o600 });
     host.settings = `key_password_file = "${host.path('password')}"`;
     const node = await host.start();
-    assert.match(await finding(node, 'ca-misconfigured'), /the key file is not encrypted/);
+    const unencrypted = (await findings(node)).filter((each) =>
+      JSON.stringify(each).includes('is not encrypted'),
+    );
+    assert.is(unencrypted.length, 2, 'the other CA must inherit the password');
     assert.match(await host.run('ca encrypt'), /^0 /);
     assert.match(readFileSync(host.path('ca/key.pem'), 'utf8'), 'ENCRYPTED');
     assert.equal(await findings(node), []);

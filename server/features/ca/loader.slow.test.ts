@@ -15,21 +15,21 @@ function crlRevoking(host: Host, { issuer }: OpenedCa): string {
   return rootListFile(...host.ceremony(), [entry]).pem;
 }
 
-/** Adds a second CA under the same root. */
-function addLab(host: Host): void {
-  mkdirSync(host.path('lab'));
+/** Puts a CA under the same root in place of the other CA. */
+function addTwin(host: Host): void {
+  mkdirSync(host.path('twin'));
   for (const name of ['root.pem', 'root-key.pem'])
-    copyFileSync(host.path(`ca/${name}`), host.path(`lab/${name}`));
-  host.settings = `is_default = true\n[[ca]]\nid = "lab"
-key_file = "${host.path('lab/key.pem')}"\ncert_file = "${host.path('lab/cert.pem')}"`;
+    copyFileSync(host.path(`ca/${name}`), host.path(`twin/${name}`));
+  host.settings = `is_default = true\n[[ca]]\nid = "twin"
+key_file = "${host.path('twin/key.pem')}"\ncert_file = "${host.path('twin/cert.pem')}"`;
 }
 
 test("a CRL in another CA's cert_file revokes a key for config check and the commands too", () =>
   withHost(async (host) => {
     const ca = await host.startOnce();
-    addLab(host);
+    addTwin(host);
     await host.startOnce();
-    appendFileSync(host.path('lab/cert.pem'), crlRevoking(host, ca));
+    appendFileSync(host.path('twin/cert.pem'), crlRevoking(host, ca));
     assert.match(await host.run('config check'), REVOKED);
     assert.match(await host.run('ca renew'), /^1 .*was revoked/);
     assert.ok((await host.startOnce()).revocation);
@@ -134,9 +134,9 @@ test("a record that gives one key's chain to another key does not stop the start
 test('a CA can be renewed with --yes while another one cannot be rebuilt for the plan', () =>
   withHost(async (host) => {
     await host.startOnce();
-    addLab(host);
+    addTwin(host);
     const { authorities } = await host.start();
-    const { history } = authorities.get('lab')!;
+    const { history } = authorities.get('twin')!;
     const broken = { ...history!.loaded, issuer: authorities.get('main')!.issuer, parents: [] };
     Object.assign(history!, { loaded: broken });
     const line = 'ca renew --new-key --delay 0';

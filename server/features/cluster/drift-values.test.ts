@@ -73,7 +73,10 @@ test('a value is unknown until the peer serves the one that it announced', async
   assert.is(peer.calls, 2, 'a failed request must not be repeated at once');
   peer.served = 'validity_days = 7';
   for (const _ of [1, 2]) {
-    assert.equal(await shown(), [['31 in ca.lab', '5 in ca.main'], ['31 in ca.lab', '7 in ca.main']]);
+    assert.equal(await shown(), [
+      ['31 in ca.lab', '5 in ca.main'],
+      ['31 in ca.lab', '7 in ca.main'],
+    ]);
     peer.monoMs += REFETCH_MS;
   }
   assert.is(peer.calls, 3, 'a known value must not be requested again');

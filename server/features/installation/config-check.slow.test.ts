@@ -242,6 +242,7 @@ for (const change of [
     const text = `${HTTPS}${TLS}[database]
 url = "sqlite://${root}/a.db"
 [ca]
+id = "main"
 key_file = "${root}/ca/key.pem"
 cert_file = "${root}/ca/cert.pem"
 common_name = "Ours"

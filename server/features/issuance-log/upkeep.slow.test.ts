@@ -7,8 +7,7 @@ import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { Config } from '../../config/config.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
-import { readConfig } from '../../testing/config.ts';
-import { BASE_URL } from '../../testing/installation.ts';
+import { configOf } from '../../testing/installation.ts';
 import { Member } from '../../testing/member.ts';
 import { buildPolicy } from '../acme/policy.ts';
 import { answerTo, LOG_PATH } from './endpoints.ts';
@@ -27,16 +26,13 @@ const OFTEN_MS = 50;
 
 test.before.each((context) => {
   const folder = tempDir();
-  const ca = `[[ca]]\nkey_file = "${folder}/ca/key.pem"\ncert_file = "${folder}/ca/cert.pem"\n`;
   const mtc = '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"\ncheckpoint_interval_secs = 1\n';
-  const read = readConfig(`base_url = "${BASE_URL}"\n${mtc}${ca}`, 'test');
-  if (!read.ok) throw new Error(JSON.stringify(read.errors));
   const lines: string[] = [];
   const note = (_: string, message: string, fields: LogFields = {}): void => {
     lines.push(`${message} ${JSON.stringify(fields)}`);
   };
   const log = { info: note, warn: note, error: note } as unknown as Log;
-  Object.assign(context, { folder, config: read.config, lines, log });
+  Object.assign(context, { folder, config: configOf(folder, mtc), lines, log });
 });
 
 /** Runs a node with its log and the log's maintenance. */

@@ -77,7 +77,11 @@ test(
     await b.close();
     const again = await start('b', { gossip: { peers: [a.url] }, port: b.port });
     await Promise.all([a, again].map(problemsAfterSync));
-    assert.match((await problems(a)).join(), 'was damaged');
+    // A running node notices at its next write.
+    await until(
+      async () => (await problems(a)).join().includes('was damaged'),
+      () => a.lines.join('\n'),
+    );
     await post(again, '/admin/data-loss/accept');
     await becomesClean(a);
   }),

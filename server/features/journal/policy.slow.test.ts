@@ -79,9 +79,11 @@ class Site {
     const config = configOf(this.directory);
     const nowMs = Date.now();
     const { serial } = this.live.authority.issuer.certificate;
-    const file = rootListFile(plainConfig(config, config.ca.at(-1)!), { nowMs, random: randomBytes }, [
-      { serial, atMs: nowMs, reason: 2 },
-    ]);
+    const file = rootListFile(
+      plainConfig(config, config.ca.at(-1)!),
+      { nowMs, random: randomBytes },
+      [{ serial, atMs: nowMs, reason: 2 }],
+    );
     return this.rehearse(async ({ engine, caWatch }) => {
       await (engine.operator() as OperatorSide).command({
         kind: 'add-ca-file',

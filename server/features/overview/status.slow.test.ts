@@ -56,10 +56,10 @@ test('a single node shows its status and its CA, and a limited operator sees onl
     assert.match(shown.out.replace(/\s/g, ''), fingerprint256);
     const { chain } = JSON.parse((await akamu('ca', 'show', '--ca', 'main', '--json')).out);
     assert.is(chain[1].pem, member.authority.rootPem);
-    const unknown = await akamu('ca', 'show', '--ca', 'lab');
+    const unknown = await akamu('ca', 'show', '--ca', 'old');
     assert.equal([unknown.code, /choose one of: main/.test(unknown.err)], [1, true]);
 
-    const limited = await operatorOf(member, 'ca_ra', ['lab']);
+    const limited = await operatorOf(member, 'ca_ra', ['old']);
     const { cas, certificates, cluster, findings } = JSON.parse(
       (await limited('status', '--json')).out,
     );

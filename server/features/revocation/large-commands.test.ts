@@ -147,13 +147,7 @@ test('an import of index.txt', async () => {
   const lines = serials.map(
     (serial) => `R\t491231000000Z\t240101000000Z\t${serial}\tunknown\t/CN=a\n`,
   );
-  const args = [
-    'cert',
-    'import',
-    fileWith('index.txt', lines.join('')),
-    '--trust-index',
-    'main',
-  ];
+  const args = ['cert', 'import', fileWith('index.txt', lines.join('')), '--trust-index', 'main'];
   await withEachRefused(/^POST \/admin\/import\/index$/, args);
   await assertOnCrl(serials);
 });

@@ -39,7 +39,7 @@ function withNode(run: (fixture: Fixture) => Promise<void>): Promise<void> {
     writeFileSync(
       file,
       `[admin]\nlisten_addr = "127.0.0.1:${node.port}"
-[ca]\nkey_file = "${config.keyFile}"\ncert_file = "${config.certFile}"\n`,
+[ca]\nid = "main"\nkey_file = "${config.keyFile}"\ncert_file = "${config.certFile}"\n`,
     );
     const akamuCa = (...args: string[]) => runCommand(['ca', ...args, '--config', file]);
     await run({ node, config, directory, akamuCa });
@@ -70,7 +70,7 @@ test('an unknown CA is refused with the IDs that exist', () => {
     const api = await logIn(node);
     for (const ca of ['a', 'Akamu%20CA', 'main%2Ffirst']) {
       const [path, body] = [`/admin/ca/${ca}/files`, { pem: node.authority.chainPem }];
-      assert.match((await api.fails('not_found', 'POST', path, body))['fix'], /IDs: main$/);
+      assert.match((await api.fails('not_found', 'POST', path, body))['fix'], /IDs: main, lab$/);
       await api.fails('not_found', 'GET', path);
     }
   });

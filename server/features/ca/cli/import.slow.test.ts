@@ -99,7 +99,7 @@ class Host {
     const admin = this.#member ? `127.0.0.1:${this.#member.port}` : `unix:${pki.path('none.sock')}`;
     const files = `key_file = "${this.keyUri ?? pki.path('ca/key.pem')}"\ncert_file = "${pki.path('ca/cert.pem')}"`;
     const node = `base_url = "https://ca.test"\n[database]\nurl = "sqlite://${pki.path('a.db')}"`;
-    const text = `${node}\n[admin]\nlisten_addr = "${admin}"\n[ca]\n${files}\n${this.settings}\n`;
+    const text = `${node}\n[admin]\nlisten_addr = "${admin}"\n[ca]\nid = "main"\n${files}\n${this.settings}\n`;
     writeFileSync(pki.path('akamu.toml'), text);
     const words = line.split(' ').map((word) => word.replace(/^@/, `${pki.directory}/`));
     return runCommand(['ca', ...words, '--config', pki.path('akamu.toml')], {

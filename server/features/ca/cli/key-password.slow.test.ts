@@ -83,7 +83,7 @@ test("a key in next_key_files gets the node's password from ca encrypt", () =>
     encrypt(old, 'next');
     old.settings += `next_key_files = [${JSON.stringify(old.pki.path('next.enc'))}]`;
     const { lines } = await old.start();
-    assert.match(lines.join(), /next\.enc: .* akamu ca encrypt --old-password-file FILE/);
+    assert.match(lines.join(), /next\.enc: .* akamu ca encrypt --ca main --old-password-file FILE/);
     assert.match(await old.run('ca encrypt', 1), /next\.enc: .* --old-password-file FILE/);
     await old.run('ca encrypt --old-password-file @next.password');
     assert.is((await old.start('b')).caWatch.source.nextKeys.of('main').length, 1);

@@ -78,7 +78,10 @@ export class Host {
     ];
     const keyFile = this.path('ca/key.pem');
     const text = configText(this.#directory, this.settings, sections.join('\n'));
-    writeFileSync(file, `listen_addr = "127.0.0.1:8443"\n${text.replace(keyFile, this.keyFile ?? keyFile)}`);
+    writeFileSync(
+      file,
+      `listen_addr = "127.0.0.1:8443"\n${text.replace(keyFile, this.keyFile ?? keyFile)}`,
+    );
     const { code, out, err } = await runCommand([...line.split(' '), '--config', file], context);
     return `${code} ${err}${out}`.replace(/\s+/g, ' ');
   }

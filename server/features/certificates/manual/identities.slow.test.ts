@@ -329,7 +329,7 @@ test('a renewal and its preview warn of dropped fields, and an unchanged renewal
     assert.equal(ignored, ['O "Corp"', 'extension 1.2.3', 'certificate policy 1.2.4']);
     assert.match(warnings[0].fix, 'subject.keep_on_renewal');
     assert.match(preview.err, 'warning: the renewal drops extension 1.2.3');
-    assert.match(preview.err, /warning: .* 90 days instead of 20 days; .* --days 20\n/);
+    assert.match(preview.err, /warning: .* 80 days instead of 20 days; .* --days 20\n/);
     assert.match((await issued('a.crt', ...renew)).err, preview.err);
     assert.not.match((await issued('b.crt', 'renew', path('a.crt'))).err, 'warning');
     const chosen = await cert(...renew, '--days', '80', '--dry-run', '--out', path('c.crt'));

@@ -42,10 +42,7 @@ test('too many CA changes to check are kept, and do not hold up the other change
     });
     await command({ kind: 'add-ca-records', records: { issuers, chains: [], revocations: [] } });
     const file = join(directory, 'akamu.toml');
-    writeFileSync(
-      file,
-      configText(directory, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"`),
-    );
+    writeFileSync(file, configText(directory, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"`));
     const run = (line: string) => runCommand([...line.split(' '), '--config', file]);
     await run('eab create');
     const { code, err } = await run('cluster changes --undo --yes --since 2020-01-01');

@@ -52,9 +52,13 @@ test.after(async ({ member }) => {
 });
 
 function copyCa(from: string, files: readonly string[] = ['key', 'cert', 'root']): void {
-  for (const [source, target] of [['ca', 'data/ca'], ['lab', 'data/ca/lab']] as const) {
+  for (const [source, target] of [
+    ['ca', 'data/ca'],
+    ['lab', 'data/ca/lab'],
+  ] as const) {
     mkdirSync(target, { recursive: true });
-    for (const file of files) copyFileSync(join(from, source, `${file}.pem`), `${target}/${file}.pem`);
+    for (const file of files)
+      copyFileSync(join(from, source, `${file}.pem`), `${target}/${file}.pem`);
   }
 }
 

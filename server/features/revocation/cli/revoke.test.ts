@@ -231,7 +231,10 @@ test('revoking by name points to lost certificates, even those that were vouched
     return err.match(/(?<=akamu )revoke .* superseded/g) ?? [];
   };
   for (const command of await advice())
-    assert.match((await akamu('cert', ...command.replace('CA', 'main').split(' '))).err, /^1[ab] \(\/CN=Jürgen/);
+    assert.match(
+      (await akamu('cert', ...command.replace('CA', 'main').split(' '))).err,
+      /^1[ab] \(\/CN=Jürgen/,
+    );
   assert.equal(await advice(), []);
   const { out } = await akamu('audit', 'list', '--text', 'Jürgen');
   assert.is(out.match(/revoked certificate/g)?.length, 2);

@@ -115,10 +115,7 @@ test('a dry run names the certificates, and revokes none', async () => {
   assert.equal(await plan('', serials[0]), [serials[0]]);
   assert.equal(await plan(' --name', 'ann.test'), serials);
   assert.is((await akamu('cert revoke --dry-run', 'ab'.repeat(16))).code, 1);
-  assert.is(
-    (await akamu('cert revoke --dry-run --without-certificate --ca main', 'ab')).code,
-    2,
-  );
+  assert.is((await akamu('cert revoke --dry-run --without-certificate --ca main', 'ab')).code, 2);
 });
 
 test('the preview marks partial matches, and warns of what is narrowly missed', async () => {
