@@ -4,10 +4,12 @@ import { createServer } from 'node:http';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { textLog } from '../testing/logs.ts';
+import { allowWarnings } from '../testing/warnings.ts';
 import { watchConnectionLimits } from './connection-limit.ts';
 import { CLOSE_IDLE } from './listen.ts';
 
 test('a burst of rejected connections causes one scan for idle ones and one log line', () => {
+  allowWarnings('connection limit reached');
   const lines: string[] = [];
   const write = (line: string): void => void lines.push(line);
   const server = createServer();

@@ -16,8 +16,11 @@ import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
 import { withEntryCount } from '../testing/budget.ts';
 import { SILENT_LOG } from '../testing/logs.ts';
 import { tempDir } from '../testing/temp-dir.ts';
+import { allowWarnings } from '../testing/warnings.ts';
 import { watchConnectionLimits } from './connection-limit.ts';
 import { closeIdle, drain, listen } from './listen.ts';
+
+allowWarnings('connection limit reached');
 
 /** Long enough not to be confused with a busy machine. */
 const GRACE_MS = 120_000;

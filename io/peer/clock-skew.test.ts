@@ -2,8 +2,11 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMetrics } from '../metrics.ts';
 import { SILENT_LOG, textLog } from '../testing/logs.ts';
+import { allowWarnings } from '../testing/warnings.ts';
 import { ClockSkew } from './clock-skew.ts';
 import { PeerLog } from './peer-log.ts';
+
+allowWarnings('clock skew detected');
 
 const NOW_MS = Date.UTC(2026, 0, 1, 12, 0, 0, 400);
 

@@ -7,6 +7,7 @@ import { Member } from '../../server/testing/member.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import { tempDir } from '../testing/temp-dir.ts';
+import { allowWarnings } from '../testing/warnings.ts';
 import { ContactErrors } from './contact-errors.ts';
 
 let directory = '';
@@ -34,6 +35,7 @@ async function reasons(member: Member): Promise<{ readonly [url: string]: string
 }
 
 test('a node that waits for a peer with another CA says so, and what to do', async () => {
+  allowWarnings('peer handshake failed authentication');
   const other = await start({ name: 'a', caDirectory: join(directory, 'other'), gossip: {} });
   const node = await start({ name: 'b', gossip: { peers: [other.url] }, waitUntilReady: false });
   const readiness = async (): Promise<string> => (await fetch(`${node.url}/readyz`)).text();
@@ -102,6 +104,7 @@ test('reaching a node clears its error', async () => {
 });
 
 test('a rebuilt node has no error for its own URL once its old identity is replaced', async () => {
+  allowWarnings('message cannot be decrypted');
   const port = await freeStablePort();
   const url = `http://127.0.0.1:${port}`;
   // Unless the machine is slow, the rebuilt node has time to call its old identity at its own URL.

@@ -8,6 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMetrics } from '../metrics.ts';
 import { SILENT_LOG } from '../testing/logs.ts';
+import { allowWarnings } from '../testing/warnings.ts';
 import { Calls } from './calls.ts';
 import type { Channel } from './channel/channel.ts';
 import { channelOf, end, NOW } from './channel/testing/pair.ts';
@@ -66,6 +67,7 @@ test('a node does not yield to a copy that may be yielding to it', async () => {
 });
 
 test('a URL at which another node responded is checked again within seconds', async () => {
+  allowWarnings('other nodes cannot reach this node');
   const other = channelOf(makeNodeKeys('http://other.test', NOW), []);
   const calls = ownCalls();
   const { now } = performance;

@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { textLog } from '../testing/logs.ts';
+import { allowWarnings } from '../testing/warnings.ts';
 import { PeerLog } from './peer-log.ts';
 
 function watched(): { peerLog: PeerLog; lines: string[]; clock: { ms: number } } {
@@ -21,6 +22,7 @@ test('a flood on one subject logs a few lines, and the next says how many were s
 });
 
 test('a peer that is refused in every gossip interval is logged every five minutes', () => {
+  allowWarnings('a flood', 'gossip: refused');
   const { peerLog, lines, clock } = watched();
   for (; clock.ms < 86_400_000; clock.ms += 15_000) peerLog.log('warn', 'refused', 'x');
   assert.ok(lines.length > 280 && lines.length < 300, `${lines.length} lines`);

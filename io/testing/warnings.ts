@@ -3,7 +3,6 @@
 // as a shared node, and nothing that a later test starts. One outside a test covers the whole file.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { appendFileSync } from 'node:fs';
 
 type Pattern = string | RegExp;
 
@@ -11,12 +10,16 @@ type Pattern = string | RegExp;
 const OF_THE_MACHINE: readonly Pattern[] = [
   'slow peer is delaying requests',
   'acknowledging writes that no peer has stored',
+  /peer is unreachable.*time/,
   'code="disk-low"',
 ];
 
-/** What nodes log while a peer is down. */
-export const PEER_DOWN: RegExp =
-  /gossip: (?:peer is unreachable|no KEM key for peer|peer may be missing)/;
+/** What may follow when a node stops: at its peers, and in the work that it leaves unfinished. */
+export const NODE_STOPS: readonly Pattern[] = [
+  /gossip: (?:peer is unreachable|no KEM key for peer|peer may be missing)/,
+  'encrypted for a different KEM key',
+  /^TOLERATED .*(?:is closed|is destroyed)$/,
+];
 
 /** The number of the test that started the current work. */
 const starter = new AsyncLocalStorage<number>();
@@ -56,20 +59,13 @@ export function watchFile(run: () => Promise<void>): Promise<void> {
   return starter.run(fileStart, run);
 }
 
-export async function watchTest(run: () => unknown, name = ''): Promise<void> {
+export async function watchTest(run: () => unknown): Promise<void> {
   isInTest = true;
   try {
     await starter.run(++testNumber, run);
-    if (process.env['DUMP']) {
-      for (const t of unexpected)
-        appendFileSync(
-          process.env['DUMP'],
-          JSON.stringify([(globalThis as any).FILE, name, t]) + '\n',
-        );
-      return;
-    }
-    if (unexpected.size > 0)
-      throw new Error(`fix these, or pass them to allowWarnings:\n${[...unexpected].join('\n')}`);
+    const message = ['fix these, or pass them to allowWarnings:', ...unexpected].join('\n');
+    // uvu would print each line again as part of the stack.
+    if (unexpected.size > 0) throw Object.assign(new Error(message), { stack: 'none' });
   } finally {
     isInTest = false;
     unexpected.clear();

@@ -9,6 +9,7 @@ import { certificateGroups } from '../../core/features/acme/records/certificate-
 import { toBase64 } from '../../core/lib/bytes.ts';
 import { mayAct, type Role } from '../../core/lib/role.ts';
 import { fromPem } from '../../io/pki/pem.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { newKey } from '../ca/leaves/key-bundle.ts';
 import { UI } from '../console/paths.ts';
 import { PAGES, ROUTES } from '../routes.ts';
@@ -18,6 +19,16 @@ import { withMembers } from '../testing/members.ts';
 import type { Route } from './route.ts';
 import type { Loose } from './testing/api-client.ts';
 import { type Layout, OTHER, OWN, SENDER, startTwins, type Twins } from './testing/two-cas.ts';
+
+allowWarnings(
+  'access denied',
+  'certificates-expired',
+  'certificates-overdue',
+  'devices-cannot-renew',
+  'imports-uncovered',
+  'issuance failed',
+  'login failed',
+);
 
 const test = fixSuite();
 

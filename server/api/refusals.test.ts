@@ -7,6 +7,7 @@ import type { Role } from '../../core/lib/role.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { LogFields } from '../../io/log.ts';
 import { withFakeTimers } from '../../io/testing/fake-timers.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { UI } from '../console/paths.ts';
 import { newToken } from '../features/operators/token.ts';
 import type { Member } from '../testing/member.ts';
@@ -112,6 +113,7 @@ async function headersOf(
 }
 
 test('a rejection is audited before the response is sent, in both the API and the console', () => {
+  allowWarnings('access denied');
   return withMembers(async (start) => {
     const member = await start('a', {});
     const boss = await headersOf(member, 'boss', 'administrator');

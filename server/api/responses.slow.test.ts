@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert';
 import { passwordCredential } from '../../core/features/enrollment/contract.ts';
 import { hmac } from '../../io/pki/crypto/primitives.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { runAkamu } from '../../tools/rig/akamu-command.ts';
 import { ENTRY_POINT } from '../../tools/rig/akamu-process.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
@@ -112,6 +113,7 @@ test('the checker reports missing, undocumented and mistyped members', () => {
 });
 
 test('responses about certificates, accounts, orders and the logs match their schemas', () => {
+  allowWarnings('change withdrawn', 'issuance failed');
   return withMembers(async (start, _, directory) => {
     const auditFile = join(directory, 'audit.jsonl');
     const node = await start('a', {
@@ -215,6 +217,17 @@ test('responses about certificates, accounts, orders and the logs match their sc
 });
 
 test('responses about the cluster match their schemas', () => {
+  allowWarnings(
+    "stopped waiting for the cluster's data",
+    'X-Akamu-Node-Id belongs to a removed node',
+    'a peer reports that this node was removed',
+    'clock confirmed',
+    'cluster secret rotated',
+    'node permanently removed',
+    'peer handshake rejected',
+    'shared settings differ between nodes',
+    'this node was removed from the cluster',
+  );
   return withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
     const api = await administratorOf(a);
@@ -271,6 +284,7 @@ test('responses about operators match their schemas', () => {
 });
 
 test('errors have a code, including those that no route produces', () => {
+  allowWarnings('access denied', 'login failed', 'request failed with an internal error');
   return withMembers(async (start) => {
     const node = await start('a', {});
     const anonymous = new ApiClient(node.url, coverage);
@@ -314,6 +328,7 @@ test('errors have a code, including those that no route produces', () => {
 });
 
 test('responses about pruning match their schemas', () => {
+  allowWarnings('shared settings differ between nodes');
   return withMembers(async (start) => {
     const settings = '[server]\ncertificate_retention_days = 30';
     const node = await start('a', { gossip: {}, settings });

@@ -3,6 +3,7 @@
 
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { SHIPPED } from '../../tools/repo/testing/sources.ts';
 import { PAGES } from '../routes.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
@@ -150,6 +151,7 @@ suiteInChromium('actions of the console', (test, start) => {
 
   test('a login link works in an open login page, which says to save the token', () =>
     withVisit(start, async (visit) => {
+      allowWarnings('login failed');
       await visit.open('/login');
       await visit.fill('[name=token]', 'wrong');
       await visit.pressOn('#login button');

@@ -4,6 +4,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { nodeEvent } from '../node/events.ts';
 import { runChecks } from '../testing/checks.ts';
 import { withMembers } from '../testing/members.ts';
@@ -20,6 +21,7 @@ test('each failure of a component is a finding', async () => {
 
 test('an audit file that cannot be written is a finding until it has caught up', () =>
   withMembers(async (start, _, directory) => {
+    allowWarnings('cannot write the audit log file');
     const auditFile = join(directory, 'audit.jsonl');
     const member = await start('a', { auditFile });
     const isFound = async (): Promise<boolean> => {

@@ -5,9 +5,12 @@ import * as assert from 'uvu/assert';
 import { createMetrics } from '../../io/metrics.ts';
 import { assertRunsAgain } from '../../io/testing/budget.ts';
 import { textLog } from '../../io/testing/logs.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { checkContext } from '../testing/checks.ts';
 import { type Check, check, type FindingType } from './check.ts';
 import { HealthMonitor } from './monitor.ts';
+
+allowWarnings('X is broken');
 
 const FOUND = [{ code: 'x', message: 'X is broken', fix: 'run', command: 'repair x' }];
 

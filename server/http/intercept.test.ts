@@ -11,6 +11,7 @@ import { CLOSE_IDLE } from '../../io/http/listen.ts';
 import { withEntryCount } from '../../io/testing/budget.ts';
 import { withFakeTimers } from '../../io/testing/fake-timers.ts';
 import { SILENT_LOG } from '../../io/testing/logs.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { acceptTlsOnSamePort, TLS_HANDSHAKE } from './dual-protocol.ts';
 
 class FakeSocket extends EventEmitter {
@@ -43,6 +44,7 @@ const EVENTS = {
 
 test('however connections begin and end, none stays held, and no timer or listener is left', () =>
   withFakeTimers(async (timers) => {
+    allowWarnings('unexpected PROXY protocol header');
     const events = fc.array(fc.constantFrom(...(Object.keys(EVENTS) as (keyof typeof EVENTS)[])));
     const property = fc.property(events, (events) => {
       const served = new Set<FakeSocket>();

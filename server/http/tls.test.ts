@@ -10,6 +10,7 @@ import { toPem } from '../../io/pki/pem.ts';
 import { OID } from '../../io/pki/x509/oids.ts';
 import { withFakeTimers } from '../../io/testing/fake-timers.ts';
 import { textLog } from '../../io/testing/logs.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { dnsName } from '../../tools/rig/csr.ts';
 import { certified } from '../features/acme/validate/testing/device.ts';
 import { MINUTE_MS, START_MS, setClock } from '../testing/clock.ts';
@@ -81,6 +82,7 @@ test('each reason to reject a certificate is reported from its first moment', ()
 
 test('the source is read on a timer until the end, even while the database is down', () =>
   withFakeTimers(async (timers) => {
+    allowWarnings('http/tls.ts');
     const { tls, seen } = open();
     timers.fire(MINUTE_MS);
     await nextTurn();
@@ -108,6 +110,11 @@ test("a client's certificate is read after the handshake, to clear OpenSSL's err
 });
 
 test('a refresh applies what has changed, and logs each problem once for a certificate', () => {
+  allowWarnings(
+    'cannot read the client CA certificates',
+    'cannot renew the server certificate',
+    'does not allow serverAuth',
+  );
   const { tls, next, seen } = open();
   tls.close();
   const broken = new Error('broken');

@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { LIMITS } from '../../core/lib/limits.ts';
 import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
 import type { Store } from '../../io/store/store.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import type { Driver } from '../driver.ts';
 import type { PeerSide } from '../features/cluster/endpoints.ts';
 import { saveStartBudget } from '../features/cluster/start-budget.ts';
@@ -22,6 +23,7 @@ function fail({ engine }: Member): void {
 }
 
 test('a recovery uses up a start, and waits until the budget allows one', async () => {
+  allowWarnings('request processing failed');
   await withMembers(async (start) => {
     const member = await start('a', { gossip: {} });
     // A time in the future earns nothing, however slowly this test runs.
@@ -37,6 +39,7 @@ test('a recovery uses up a start, and waits until the budget allows one', async 
 });
 
 test('a node whose commit hangs turns away clients and peers, and resumes without a restart', async () => {
+  allowWarnings('storage is not responding');
   await withMembers(async (start) => {
     const member = await start('a', { gossip: {} });
     const { engine } = member;

@@ -11,6 +11,7 @@ import { Cluster } from '../../core/testing/cluster.ts';
 import { assertBudgetIsRestored } from '../../io/testing/budget.ts';
 import { withFakeTimers } from '../../io/testing/fake-timers.ts';
 import { SILENT_LOG, textLog } from '../../io/testing/logs.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { until } from '../../tools/rig/until.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
 import type { OperatorSide } from './engine.ts';
@@ -23,6 +24,7 @@ function nodeOf(answers: (command: Command) => { readonly [name: string]: Json }
 }
 
 test('only the lease holder runs cluster-wide jobs, and a failing job does not block others', async () => {
+  allowWarnings('cannot work', 'it failed', 'cannot try');
   const lines: string[] = [];
   const done: string[] = [];
   let isOurs = false;
@@ -135,6 +137,7 @@ test('a job aborted by shutdown is not a failure', async () => {
 });
 
 test('the jobs lease is not requested while there is nothing to do', async () => {
+  allowWarnings('no database');
   let requestCount = 0;
   let looked = 0;
   const node = nodeOf(() => ({ isOurs: ++requestCount > 0 }));
@@ -164,6 +167,7 @@ test('a node whose clock is outvoted does not renew the jobs lease', async () =>
 });
 
 test('a job that keeps failing is a failure until it succeeds or moves to another node', async () => {
+  allowWarnings('cannot check', 'cannot prune');
   let isOurs = true;
   let isBroken = true;
   const run = async (): Promise<void> => {

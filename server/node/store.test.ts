@@ -8,6 +8,7 @@ import { SCHEMA } from '../../core/modules.ts';
 import type { Log } from '../../io/log.ts';
 import { MemoryStore } from '../../io/store/memory.ts';
 import { textLog } from '../../io/testing/logs.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { awaitStore, warnIfStartHangs } from './store.ts';
 
@@ -23,6 +24,7 @@ function refusing(code: string): ReturnType<typeof createServer> {
 }
 
 test('startup waits for a late database server, logs that once, and reports any error after it', async () => {
+  allowWarnings('waiting for the database');
   const port = await freeStablePort();
   const url = `postgres://akamu@127.0.0.1:${port}/akamu?sslmode=disable`;
   const lines: string[] = [];

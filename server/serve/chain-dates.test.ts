@@ -6,6 +6,7 @@ import { PROPAGATION_MS } from '../../core/features/ca/rollover.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { type Certificate, parseCertificate } from '../../io/pki/x509/certificate.ts';
 import { isSignedBy } from '../../io/pki/x509/signed-by.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import type { FileNode } from '../features/cluster/testing/file-node.ts';
 import { akamu, certificatesIn, send } from '../features/enrollment/testing/device.ts';
 import { issueToOperator } from '../features/own-tls/operator-certificate.ts';
@@ -23,6 +24,13 @@ import {
   startWith,
   UNVERIFIED,
 } from './testing/dated-ca.ts';
+
+allowWarnings(
+  'expired at',
+  'is missing keyUsage',
+  'the server certificate expires soon',
+  'the server certificate has expired',
+);
 
 const test = fixSuite();
 const END_MS = START_MS + 10 * DAY_MS;

@@ -12,6 +12,7 @@ import { listen } from '../../io/http/listen.ts';
 import { Intake } from '../../io/peer/intake.ts';
 import { MUX_PATH, MUX_PROTOCOL } from '../../io/peer/mux-frames.ts';
 import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { FaultyProvider } from '../../tools/rig/faulty-provider.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { ApiClient, Coverage } from '../api/testing/api-client.ts';
@@ -171,6 +172,7 @@ async function assertRecords(name: string, visit: Visit, expected: string | unde
 }
 
 test("every record of a request has its client's address", async () => {
+  allowWarnings('access denied', 'login failed');
   for (const visit of VISITS) {
     // Repeated audit entries are rate-limited.
     skipTime(HOUR_MS);
@@ -180,6 +182,7 @@ test("every record of a request has its client's address", async () => {
 });
 
 test('without record_clients, only logins, denials and client health have an address', async () => {
+  allowWarnings('access denied', 'login failed');
   site.configure({ record_clients: false });
   for (const visit of CHANNELS['through a proxy']!.slice(0, 2)) {
     skipTime(HOUR_MS);
@@ -190,6 +193,7 @@ test('without record_clients, only logins, denials and client health have an add
 });
 
 test('a connection that fails before its first request is recorded with its address', async () => {
+  allowWarnings('client certificate rejected', 'requests-denied');
   // The site does not trust the other node's CA.
   const { certFile, keyFile } = configAt(member.file).ca[0]!;
   const identity = { cert: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
@@ -209,6 +213,7 @@ test('a connection that fails before its first request is recorded with its addr
 });
 
 test('a listener closes a connection whose PROXY protocol header it must not trust', async () => {
+  allowWarnings('header from an untrusted address', 'unexpected PROXY protocol header');
   const { proxyHeader, peer: trusted } = CHANNELS['with a PROXY protocol header']![0]!;
   const others = CHANNELS['directly, with a forged header']!.map(({ peer }) => peer);
   for (const listener of ['acme', 'ca', 'est', 'admin'] as const) {
@@ -293,6 +298,7 @@ const LIMITERS: readonly (readonly [string, Listener, Limiter, typeof ONE_CHANNE
 ];
 
 test('clients share a limit exactly if they have the same IPv4 address or IPv6 /64', async () => {
+  allowWarnings('requests-denied', 'requests-failing');
   for (const [name, listener, start, channels = Object.values(CHANNELS)] of LIMITERS) {
     for (const visits of channels) {
       site.configure({});
@@ -310,6 +316,7 @@ test('clients share a limit exactly if they have the same IPv4 address or IPv6 /
 });
 
 test('requests in flight are limited for each remote address, whatever the headers say', async () => {
+  allowWarnings('header is missing or malformed');
   const { path, type } = GOSSIP_PATHS.sync;
   const sync = { headers: { 'Content-Type': type }, body: 'not sealed' };
   const upgrade = { headers: { Connection: 'Upgrade', Upgrade: MUX_PROTOCOL } };
@@ -342,6 +349,7 @@ test('requests in flight are limited for each remote address, whatever the heade
 });
 
 test("a peer's rejected message is logged with the address of its connection", async () => {
+  allowWarnings('header is missing or malformed', 'message has the wrong Content-Type');
   const { path, type } = GOSSIP_PATHS.sync;
   for (const visit of reaching('gossip', VISITS).filter(({ peer }) => peer !== undefined)) {
     skipTime(HOUR_MS);

@@ -5,9 +5,12 @@ import * as assert from 'uvu/assert';
 import type { ClientService } from '../../core/gossip/readiness.ts';
 import { drain, listen } from '../../io/http/listen.ts';
 import { textLog } from '../../io/testing/logs.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import { ClientPorts } from './client-ports.ts';
+
+allowWarnings('cannot reopen a port');
 
 const LARGE_CRL = Buffer.alloc(32_000_000);
 

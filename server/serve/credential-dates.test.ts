@@ -10,6 +10,7 @@ import { toBase64 } from '../../core/lib/bytes.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { useCheapPassphrases } from '../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { FaultyProvider } from '../../tools/rig/faulty-provider.ts';
 import { configAt } from '../cli/testing/node-directory.ts';
 import { CookieBrowser } from '../console/testing/cookie-browser.ts';
@@ -58,6 +59,7 @@ function succeeds(run: () => unknown): boolean {
 }
 
 test("an operator's token ends with its sessions, and their certificate at its own time", async () => {
+  allowWarnings('is missing keyUsage', 'login failed');
   const node = await startWith(CA);
   const file = join(node.directory, 'jane.pem');
   const identity = {
@@ -95,6 +97,7 @@ test("an operator's token ends with its sessions, and their certificate at its o
 });
 
 test("an intermediate in ca_files admits clients until the listener's check after its end", async () => {
+  allowWarnings('client certificate rejected');
   const [file, anchor] = [join(tempDir(), 'clients.pem'), certify('clients', 'other', END_MS)];
   writeFileSync(file, pemOf(anchor));
   const node = await startWith(CA, `[tls.client_auth]\nrequired = true\nca_files = ["${file}"]`);

@@ -3,6 +3,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { runCommand } from '../cli/testing/command.ts';
 import { configAt } from '../cli/testing/node-directory.ts';
@@ -126,6 +127,7 @@ test('a CRL port does not count if the URL of a CRL or of OCSP has the ACME port
 });
 
 test('a strict cluster recovers from the loss of all nodes, and reports what it has lost', async () => {
+  allowWarnings('data-loss', 'node permanently removed', 'the database has lost');
   const [node, survivor, lost] = (await strictCluster(3)) as [FileNode, FileNode, FileNode];
   const lostId = lost.server.engine.running!.node.context.options.node;
   const file = (name: string) => join(node.directory, name);

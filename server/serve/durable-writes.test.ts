@@ -22,6 +22,7 @@ import { openDatabase } from '../../io/store/sql/sqlite-open.ts';
 import { SILENT_LOG } from '../../io/testing/logs.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { withDisk } from '../../io/testing/unsynced.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { saveCertificates, saveKey } from '../ca/files/save.ts';
 import { writeNewFile } from '../cli/new-file.ts';
 import { createCas, enter, put } from '../cli/testing/node-directory.ts';
@@ -37,6 +38,13 @@ import { JournalFile } from '../node/journal/file.ts';
 import { headerLine } from '../node/journal/lines.ts';
 import { type Location, ownFile } from '../node/journal/sources.ts';
 import { JournalWriter, type WriterOptions } from '../node/journal/writer.ts';
+
+allowWarnings(
+  'another program has changed',
+  'cannot write its journal',
+  'cannot write the audit log file',
+  'journal/file.ts',
+);
 
 /** Reports a failure by throwing, or by returning false. */
 type Write = () => unknown;

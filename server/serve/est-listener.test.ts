@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { put } from '../cli/testing/node-directory.ts';
 import { FileNode } from '../features/cluster/testing/file-node.ts';
 import {
@@ -43,6 +44,7 @@ test('it has TLS even if the ACME listener does not, and takes the address from 
 });
 
 test('its certificate can come from files, even if the ACME listener has no TLS', async () => {
+  allowWarnings('the server certificate does not match');
   const node = await withEst(await singleNode(), '[tls]\nenabled = false');
   const { cert, key } = placeholderIdentity(Date.now());
   put({ [join(node.directory, 'tls.pem')]: cert + key });
@@ -58,6 +60,7 @@ test('its certificate can come from files, even if the ACME listener has no TLS'
 });
 
 test('a cut-off node refuses connections to it, although CRLs keep the ACME port open', async () => {
+  allowWarnings('shared settings differ between nodes');
   const strict = 'durability = "strict"';
   const first = await withEst(
     await FileNode.create(strict),

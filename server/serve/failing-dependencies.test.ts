@@ -12,6 +12,7 @@ import type { DnsServer } from '../../io/dns/testing/dns-server.ts';
 import { BaseStore } from '../../io/store/base-store.ts';
 import { type Store, StoreError } from '../../io/store/store.ts';
 import { withStub } from '../../io/testing/builtin-stub.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import type { Faults } from '../../tools/rig/faulty-provider.ts';
 import { holdsWithin } from '../../tools/rig/until.ts';
 import { TokenWatch } from '../features/ca/token-watch.ts';
@@ -29,6 +30,20 @@ import {
   type Send,
 } from './testing/public-endpoints.ts';
 import { INTERNAL, type Reply, Site } from './testing/site.ts';
+
+allowWarnings(
+  'cannot open the database',
+  'cannot write its journal',
+  'internal-detail',
+  'looking up CAA for net.test',
+  'request failed',
+  'request processing failed',
+  'returning 503',
+  'shared settings differ between nodes',
+  'storage is not responding',
+  'the token is unavailable',
+  'wrong clock',
+);
 
 type During = () => Promise<void>;
 

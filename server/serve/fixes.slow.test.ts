@@ -4,6 +4,7 @@ import { cpSync } from 'node:fs';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { skipIf } from '../../core/testing/skip.ts';
 import { shellWord } from '../../io/printable.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { OpensslPki } from '../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../tools/rig/requirements.ts';
 import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
@@ -29,6 +30,13 @@ for (const [name, days] of [
 }
 
 test('a clock that has jumped', async () => {
+  allowWarnings(
+    'imports-uncovered',
+    'token-expiring',
+    'clock confirmed',
+    'clock-untrusted',
+    'the clock jumped',
+  );
   const node = await (await singleNode()).start();
   jumpClock(2 * DAY_MS);
   await followFix(node, 'clock-untrusted', 'akamu node confirm-clock');
@@ -44,6 +52,7 @@ test('pruning that waits for a confirmation', async () => {
 });
 
 test('a TLS certificate that is about to expire', async () => {
+  allowWarnings('config-blocks-clients', 'the server certificate expires soon', 'tls-certificate');
   const files = 'cert_file = "tls-cert.pem"\nkey_file = "tls-key.pem"';
   const node = await singleNode(`[tls]\nenabled = true\n${files}`);
   node.edit((text) => text.replace('acme.test', 'localhost'));
@@ -73,6 +82,7 @@ opensslTest('an imported certificate that no CRL covers', async () => {
 });
 
 test('an ACME certificate that would lose clientAuth', async () => {
+  allowWarnings('client-auth-open');
   const node = await singleNode('[server]\ndefault_client_auth = true');
   node.validator = standInValidator();
   const client = new AcmeClient();

@@ -15,6 +15,7 @@ import { makeJoinRequest } from '../../io/peer/channel/join-config.ts';
 import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
 import { textLog } from '../../io/testing/logs.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { AcmeClient, type ClientOptions } from '../../tools/rig/acme-client.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
@@ -209,6 +210,7 @@ function watchReloadable(keys: SettingTable, fields: Fields, reads: Set<string>,
 }
 
 test('the listeners, the validator, the admin API and the core follow a reload', async () => {
+  allowWarnings('unexpected PROXY protocol header');
   assert.equal(await settingsInUse(), {
     website: ['https://started.test', 'https://started.test'],
     keepAliveMs: 100_000,
@@ -235,6 +237,7 @@ test('the listeners, the validator, the admin API and the core follow a reload',
 });
 
 test('after a reload, nothing reads a reloadable setting from the first configuration', async () => {
+  allowWarnings('login failed');
   const { node } = server;
   // Without a PROXY header, so that ordinary clients can connect.
   reload({ ...RELOADED, 'server.proxy_protocol': false, 'policy.accounts_per_address': 9 });

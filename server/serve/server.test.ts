@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert';
 import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
 import { textLog } from '../../io/testing/logs.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import { configOf } from '../testing/installation.ts';
@@ -16,6 +17,7 @@ import { withMembers } from '../testing/members.ts';
 import { Server } from './server.ts';
 
 test('a peer that calls back at once reaches the gossip endpoints', async () => {
+  allowWarnings('message has the wrong Content-Type');
   const port = await freeStablePort();
   const peer = createServer((_, reply) => reply.destroy());
   const callBack = once(peer, 'connection').then(() =>

@@ -3,6 +3,7 @@
 
 import * as assert from 'uvu/assert';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { FaultyProvider } from '../../tools/rig/faulty-provider.ts';
 import { UI } from '../console/paths.ts';
 import { CookieBrowser, headersOfScript, type Sent } from '../console/testing/cookie-browser.ts';
@@ -13,6 +14,8 @@ import { HOUR_MS, MINUTE_MS, START_MS, setClock } from '../testing/clock.ts';
 import { fixSuite } from '../testing/fixes.ts';
 import type { Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
+
+allowWarnings('access denied', 'clock-untrusted', 'login failed', 'the clock jumped');
 
 /** `status` shows that the request took the intended path. */
 type Request = Sent & { readonly path: string; readonly status?: number };

@@ -15,6 +15,7 @@ import { makeIssuer } from '../../io/pki/x509/issuer.ts';
 import { signCsr } from '../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../io/pki/x509/name.ts';
 import { encodedOid } from '../../io/pki/x509/oids.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import type { FileNode } from '../features/cluster/testing/file-node.ts';
 import { akamu } from '../features/enrollment/testing/device.ts';
 import { START_MS, setClock } from '../testing/clock.ts';
@@ -29,6 +30,8 @@ import {
   pemOf,
   startWith,
 } from './testing/dated-ca.ts';
+
+allowWarnings('is missing keyUsage', 'the server certificate has expired');
 
 const test = fixSuite();
 const WEEK_MS = 7 * DAY_MS;

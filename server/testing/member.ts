@@ -10,7 +10,7 @@ import { createResolver } from '../../io/dns/resolver.ts';
 import { processSampler } from '../../io/process-sampler.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { textLog } from '../../io/testing/logs.ts';
-import { allowWarnings, expectWarning, PEER_DOWN } from '../../io/testing/warnings.ts';
+import { allowWarnings, expectWarning, NODE_STOPS } from '../../io/testing/warnings.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import type { OpenedCa } from '../ca/ca.ts';
@@ -203,7 +203,7 @@ export class Member {
 
   /** Stops without the handover to peers, which `engine.leave()` does. */
   async close(): Promise<void> {
-    allowWarnings(PEER_DOWN);
+    allowWarnings(...NODE_STOPS);
     await this.audit.close();
     await this.engine.close();
     this.#hangUp();
@@ -212,7 +212,7 @@ export class Member {
 
   /** Aborts all incoming calls, as if the process were killed. */
   async kill(): Promise<void> {
-    allowWarnings(PEER_DOWN);
+    allowWarnings(...NODE_STOPS);
     this.#hangUp();
     await this.engine.close();
     await this.#server.close();

@@ -13,7 +13,7 @@ export { exec } from 'uvu';
 function wrapped<Context>(tests: uvu.Test<Context>): uvu.Test<Context> {
   const define = (name: string, body: uvu.Callback<Context>): void => {
     if (only !== null && words(name) !== words(only)) tests.skip(name);
-    else tests(name, (context) => watchTest(() => body(context), name));
+    else tests(name, (context) => watchTest(() => body(context)));
   };
   return Object.assign(define, tests);
 }

@@ -24,7 +24,6 @@ process.on('warning', (warning) => reportWarning(String(warning)));
 let hasFailed = false;
 for (const file of files) {
   if (listsLaws) await countCases();
-  (globalThis as any).FILE = file;
   await watchFile(() => run([{ name: file, file: resolve(file) }]));
   UVU_QUEUE.length = 0;
   hasFailed ||= Boolean(process.exitCode);

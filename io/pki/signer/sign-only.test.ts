@@ -23,6 +23,7 @@ import { until } from '../../../tools/rig/until.ts';
 import { ClusterSecret } from '../../peer/identity/cluster-secret.ts';
 import { textLog } from '../../testing/logs.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
+import { allowWarnings } from '../../testing/warnings.ts';
 import { isInMemory } from '../x509/keys.ts';
 import { NO_SIGN_ONLY, SoftToken } from './testing/softhsm.ts';
 import { generateTokenKey, hasStableSeed, openTokenKey, tokenAt } from './token-key.ts';
@@ -97,6 +98,7 @@ function suite(): void {
   });
 
   test('a node of an existing cluster generates neither a secret nor a CA', async () => {
+    allowWarnings('no server is listening');
     await createCa();
     const advertised = `advertise_url = "http://127.0.0.1:${await freeStablePort()}"`;
     const gossip = `[gossip]\nexisting_cluster = true\n${advertised}`;

@@ -16,6 +16,7 @@ import { Rig } from '../../../core/testing/rig.ts';
 import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { assertSameList, countsAround, numberedIds } from '../../../io/testing/parts.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { nodeEvent } from '../../node/events.ts';
@@ -72,6 +73,7 @@ const stopping = (signal: string) => nodeEvent({ kind: 'node-stopping', signal }
 const FAILURE = { operator: undefined, from: '::1', reason: 'wrong', suppressed: undefined };
 
 test('failed logins cannot crowd out operators, and one line counts those that were dropped', async () => {
+  allowWarnings('dropped audit events', 'login failed');
   const core = new Core();
   core.isRunning = false;
   const audit = open(core);
@@ -149,6 +151,7 @@ test('a line truncated by a crash or a full disk does not corrupt later lines', 
 });
 
 test('a file that hangs holds up no operator, and later gets each line once', async () => {
+  allowWarnings('cannot write the audit log file');
   const hung = join(directory, 'hung.jsonl');
   const audit = open(new Core(), new AuditFile(hung, SILENT_LOG, 10));
   // Opening a pipe blocks until it has a reader.

@@ -9,6 +9,7 @@ import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
 import { withStub } from '../../../io/testing/builtin-stub.ts';
 import { withFakeTimers } from '../../../io/testing/fake-timers.ts';
 import { SILENT_LOG } from '../../../io/testing/logs.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { nodeEvent } from '../../node/events.ts';
 import { AuditLog } from './audit-log.ts';
@@ -46,6 +47,7 @@ test('after any refusals by the core, every event is stored once, one batch at a
   ));
 
 test('after any broken connections, the whole queue of syslog is free again', async () => {
+  allowWarnings('cannot send the audit log to syslog');
   let connect = (): Writable => assert.unreachable() as never;
   await withStub(net, 'connect', (() => connect()) as unknown as typeof net.connect, () =>
     withFakeTimers((timers) =>

@@ -8,6 +8,7 @@ import { acmeEvent } from '../../../core/features/acme/events.ts';
 import { caEvent } from '../../../core/features/ca/events.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
@@ -188,6 +189,11 @@ test('after a crash the file continues, and verifies despite duplicate lines', a
 });
 
 test('a modified or removed line is detected', async () => {
+  allowWarnings(
+    'audit log forked after a restore',
+    'database records are missing or corrupted',
+    'replicas have diverged',
+  );
   assert.is((await akamu(a, 'operator', 'disable', 'jane')).code, 0);
   const text = readFileSync(file, 'utf8');
   const rows = text.split('\n');

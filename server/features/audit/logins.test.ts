@@ -4,6 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { acmeEvent } from '../../../core/features/acme/events.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { Page } from '../../api/find.ts';
 import { CookieBrowser } from '../../console/testing/cookie-browser.ts';
 import { Member } from '../../testing/member.ts';
@@ -33,6 +34,7 @@ async function sentences(query: string): Promise<readonly string[]> {
 }
 
 test("logouts and failed logins are filed under operators, and stored with clients' events", async () => {
+  allowWarnings('login failed');
   const browser = new CookieBrowser(node.url);
   await logIn((await createOperator('jane')).token, browser);
   await browser.send('/admin/session', { method: 'DELETE' });
@@ -53,6 +55,7 @@ test("logouts and failed logins are filed under operators, and stored with clien
 });
 
 test("a disabled operator's token is named in the log, and answered like a wrong one", async () => {
+  allowWarnings('login failed');
   const { id, token } = await createOperator('joe');
   assert.is((await node.admin(`/admin/operators/${id}/disable`, {})).status, 200);
   const real = await logIn(token);

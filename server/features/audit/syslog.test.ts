@@ -12,6 +12,7 @@ import { skip } from '../../../core/testing/skip.ts';
 import { hostTls } from '../../../io/pki/client-tls.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { openCa } from '../../ca/testing/open-ca.ts';
@@ -19,6 +20,8 @@ import type { TlsIdentity } from '../../http/tls.ts';
 import { issueToServer } from '../own-tls/own-certificate.ts';
 import type { PositionedLine } from './feed.ts';
 import { encodeFrame, Syslog } from './syslog.ts';
+
+allowWarnings('cannot send the audit log to syslog');
 
 const [HOST, LIMIT_MS] = ['127.0.0.1', 60_000];
 const numbered = (...numbers: readonly number[]): readonly PositionedLine[] => {

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { fixSuite, singleNode } from '../../testing/fixes.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
 
@@ -16,6 +17,7 @@ async function backUp(node: FileNode): Promise<void> {
 }
 
 test('a rebuilt node replaces no backup until it has copied the data, running or not', async () => {
+  allowWarnings('message cannot be decrypted');
   const a = await (await FileNode.create()).start();
   const b = await a.addPeer();
   await a.stop();
@@ -38,6 +40,7 @@ test('a rebuilt node replaces no backup until it has copied the data, running or
 });
 
 test('a first node makes backups before its peers have joined', async () => {
+  allowWarnings('message cannot be decrypted');
   await backUp(await (await FileNode.create()).start());
 });
 

@@ -8,6 +8,7 @@ import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { InvalidConfig } from '../../cli/command.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, enter } from '../../cli/testing/node-directory.ts';
@@ -57,6 +58,7 @@ test('a backup names the files that it cannot read', async () => {
 });
 
 test('a backup and a restore succeed even if they cannot note their time', async () => {
+  allowWarnings('EISDIR');
   await enterNode();
   const file = timeFile(configAt(), 'data');
   mkdirSync(file);

@@ -11,6 +11,7 @@ import type { Store } from '../../../io/store/store.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { CaError } from '../../ca/config.ts';
 import { firstSecret } from '../../ca/files/cluster-secret-file.ts';
 import { rootListFile } from '../../ca/testing/ceremony.ts';
@@ -115,6 +116,7 @@ function tests(
 
   test('RFC 5280 §5: CRLs belong to a name, so new CAs get distinct names, and existing duplicates a warning', () =>
     fixture(async ({ lines, open }) => {
+      allowWarnings('two CAs have the same name');
       const subjects = async (ids: readonly string[]): Promise<readonly string[]> => {
         return [...(await open(ids)).values()].map(({ chainPem }) => {
           return new X509Certificate(chainPem).subject.replace('O=ACME Server\n', '');

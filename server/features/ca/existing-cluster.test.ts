@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
 import { Host } from '../journal/testing/host.ts';
 
@@ -19,6 +20,7 @@ async function refusesToStart(node: FileNode, reason: RegExp): Promise<void> {
 }
 
 test('a member needs its cluster secret, and without its data it creates no key', async () => {
+  allowWarnings('no server is listening');
   const node = await (await FileNode.create()).start();
   await node.stop();
   new Host(node.data, 'akamu').sql("UPDATE meta SET value = 'later' WHERE key = 'cluster-secret'");

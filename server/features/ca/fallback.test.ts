@@ -5,11 +5,14 @@ import * as assert from 'uvu/assert';
 import { standingOf } from '../../../core/features/ca/standing.ts';
 import { fromPem } from '../../../io/pki/pem.ts';
 import { formatIssuer, parseCertificate } from '../../../io/pki/x509/certificate.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { certify, day, pemOf } from '../../ca/testing/pki.ts';
 import { setClock } from '../../testing/clock.ts';
 import { fixSuite } from '../../testing/fixes.ts';
 import { issuerStandings } from './issuers.ts';
 import { type Host, withHost } from './testing/host.ts';
+
+allowWarnings('ca-expiring', 'intermediate revoked', 'this CA was created with');
 
 const test = fixSuite();
 

@@ -2,10 +2,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { done, refusal } from '../../../core/runtime/result.ts';
 import { textLog } from '../../../io/testing/logs.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { FileSharer } from './file-sharer.ts';
 
 test('a file that is refused is logged once, and is a failure until a pass stores it', async () => {
+  allowWarnings('cannot replicate an intermediate certificate');
   const lines: string[] = [];
   const log = textLog((line) => lines.push(line));
   const sharer = new FileSharer(log);

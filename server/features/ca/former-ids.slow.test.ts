@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { WebResponse } from '../../../core/lib/web.ts';
 import { parseCrl } from '../../../io/pki/x509/crl-reader.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { fileId } from '../../ca/history/derive.ts';
 import { copyOf } from '../../ca/history/replaced-key.ts';
@@ -75,6 +76,7 @@ test('another key under a new ID is another CA', () =>
 
 test('two CAs with one key each list all its revocations', () =>
   withHost(async (host) => {
+    allowWarnings('ca-misconfigured', 'two CAs have the same name');
     await host.startOnce();
     cpSync(host.path('ca'), host.path('twin'), { recursive: true });
     host.settings = `is_default = true\n[[ca]]\nid = "twin"
@@ -88,6 +90,7 @@ key_file = "${host.path('twin/key.pem')}"\ncert_file = "${host.path('twin/cert.p
 
 test('later keys follow, with their CRLs and withdrawals, and the commands can renew them', () =>
   withHost(async (host) => {
+    allowWarnings('change withdrawn');
     const ca = (id: string) => host.node.authorities.get(id)!;
     await host.start();
     assert.match(await host.run('ca renew --new-key --delay 0'), /^0 /);
@@ -210,6 +213,7 @@ test('a key that was replaced under the former ID is not moved to a token', () =
 
 test('a node that still has the old ID, and one that joins later, learn both IDs', () =>
   withMembers(async (start) => {
+    allowWarnings('shared settings differ between nodes');
     const a = await start('a', { gossip: { peers: [], discovery: true } });
     const gossip = { peers: [a.url], discovery: true };
     const before = await start('b', { gossip });

@@ -9,7 +9,10 @@ import { openSqlite } from '../../../io/store/sql/sqlite.ts';
 import { chooseDriver, SQLITE_DRIVERS } from '../../../io/store/sql/sqlite-driver.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { saveCopies } from './key-copies.ts';
+
+allowWarnings('cannot erase the copy of a CA key');
 
 for (const driver of SQLITE_DRIVERS) {
   test(`${driver}: a dropped key is erased once, at the first start that no reader blocks`, async () => {

@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { fileId } from '../../ca/history/derive.ts';
 import { openCa } from '../../ca/testing/open-ca.ts';
 import type { OperatorSide } from '../../node/engine.ts';
@@ -38,6 +39,7 @@ async function finding(node: Member, expected: string): Promise<string> {
 
 test('a CA that cannot be reloaded is an error until it can be', () =>
   withHost(async (host) => {
+    allowWarnings('cannot reload the CA', 'change withdrawn');
     const node = await host.start();
     assert.equal(await findings(node), []);
     // Another node claims that the CA began with a key under another root.
@@ -75,6 +77,7 @@ test('files that are damaged or replaced under a running node are a warning unti
 
 test('a change that fails halfway is an error, and is applied once it can be', () =>
   withHost(async (host) => {
+    allowWarnings('cannot check the CAs');
     const node = await host.start();
     const { engine } = node;
     const { configure } = engine;
@@ -95,6 +98,7 @@ test('a change that fails halfway is an error, and is applied once it can be', (
 
 test('a next key that does not open is a warning until it is replaced or unlisted', () =>
   withHost(async (host) => {
+    allowWarnings('cannot open a key');
     const file = host.path('next.pem');
     host.settings = `next_key_files = ["${file}"]`;
     const node = await host.start();
@@ -114,6 +118,7 @@ test('a next key that does not open is a warning until it is replaced or unliste
 
 test('a password that protects nothing is a warning until the key is encrypted', () =>
   withHost(async (host) => {
+    allowWarnings('a password is configured', 'ca-misconfigured');
     await host.startOnce();
     writeFileSync(host.path('password'), 'a long enough password', { mode: 0o600 });
     host.settings = `key_password_file = "${host.path('password')}"`;

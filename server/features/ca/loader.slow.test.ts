@@ -3,6 +3,7 @@
 import { appendFileSync, copyFileSync, mkdirSync, rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { OpenedCa } from '../../ca/ca.ts';
 import { rootListFile } from '../../ca/testing/ceremony.ts';
 import { loadForStart } from './loader.ts';
@@ -133,6 +134,7 @@ test("a record that gives one key's chain to another key does not stop the start
 
 test('a CA can be renewed with --yes while another one cannot be rebuilt for the plan', () =>
   withHost(async (host) => {
+    allowWarnings('ca-revoked', 'cannot reload the CA', 'request failed with an internal error');
     await host.startOnce();
     addTwin(host);
     const { authorities } = await host.start();

@@ -4,6 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../core/testing/skip.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { EXPIRED, manyEntries, OWN_SERIAL, withOldRoot } from './testing/old-root.ts';
 
@@ -11,6 +12,7 @@ const test = skipIf(suite(), NO_OPENSSL);
 
 test("an import keeps the root's CRLs, and root-list publishes all their entries", () =>
   withOldRoot(async (old) => {
+    allowWarnings('this CA was created with', 'intermediate revoked');
     await old.start();
     mkdirSync(old.pki.path('export'));
     old.crl('export/new.crl', { '0a': 'CACompromise' });
@@ -26,6 +28,7 @@ test("an import keeps the root's CRLs, and root-list publishes all their entries
 
 test('an import fails on a CRL that revokes the intermediate, which ca import applies', () =>
   withOldRoot(async (old) => {
+    allowWarnings('ca-revoked', 'intermediate revoked');
     const node = await old.start();
     const revocation = () => node.authorities.get('main')!.revocation;
     old.crl('root.crl', { [OWN_SERIAL]: 'CACompromise' });

@@ -5,6 +5,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { MAX_CA_FILE_LENGTH } from '../../../core/features/ca/files.ts';
 import { skipIf } from '../../../core/testing/skip.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { crlsInPem } from '../../ca/history/crl-files.ts';
@@ -46,6 +47,7 @@ test('every CRL in cert_file is kept through a renewal, with dates, reasons and 
 
 test('a CRL of version 1 in the cert_file of one node reaches the others', () =>
   withOldRoot(async (old) => {
+    allowWarnings('intermediate revoked', 'this CA was created with');
     cpSync(old.pki.path('ca'), old.pki.path('plain/ca'), { recursive: true });
     old.appendToCertFile(old.crl('root.crl', { '0a': '' }));
     const a = await old.start('a', { gossip: { discovery: true } });
@@ -92,6 +94,7 @@ test('a CRL whose scope has the intermediate is served, also when it comes with 
 
 test('a longer CRL gives way to a newer one when it expires', () =>
   withOldRoot(async (old) => {
+    allowWarnings('clock-untrusted', 'the clock jumped');
     const node = await old.start();
     old.crl('new.crl', { '0a': '' }, { number: '02' });
     old.crl('old.crl', { '0a': '', '0b': '' }, { number: '01', flags: '-crlhours 1' });
@@ -109,6 +112,7 @@ test('a longer CRL gives way to a newer one when it expires', () =>
 
 test('a CRL that arrives late does not undo what Akamu has revoked', () =>
   withOldRoot(async (old) => {
+    allowWarnings('root-crl-incomplete');
     const node = await old.start();
     await old.run(`${ROOT_LIST} --revoke 0c`);
     old.crl('root.crl', { '0a': '', '0b': '' });
@@ -157,6 +161,7 @@ test('a CRL with a distribution point is served if the intermediate names none',
 
 test('a root CRL in cert_file that is not served is reported', () =>
   withOldRoot(async (old) => {
+    allowWarnings('the root CRL is not served');
     old.appendToCertFile(old.crl('root.crl', { '0a': '' }, { number: '01', flags: EXPIRED }));
     assert.match((await old.start()).lines.join(), /root CRL .* not served.*expired on 2024-03-01/);
   }));
@@ -198,6 +203,7 @@ test('a large CRL replicates in parts, and one beyond the limit is refused', () 
 
 test('an unusable CRL is refused, or reported if it is in cert_file', () =>
   withOldRoot(async (old) => {
+    allowWarnings('a CRL in its files cannot be used', 'ca-misconfigured');
     old.pki.certify('stranger');
     const cases = [
       [{ by: 'stranger' }, 'no parent of this CA'],
@@ -243,6 +249,7 @@ cert_file = ${path('lab/cert.pem')}\nroot_key_file = ${path('root.key')}`;
 
 test("a retired root's last CRL has what it revoked before", () =>
   withOldRoot(async (old) => {
+    allowWarnings('the root CRL is not served');
     old.appendToCertFile(old.crl('root.crl', { '0a': '' }, { flags: EXPIRED }));
     await old.start();
     await old.run('ca new-root --root-key @root.key --new-root-key @new.key --delay 0');

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { textLog } from '../../../io/testing/logs.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { CertificateAuthority } from '../../ca/ca.ts';
 import { parseConfig } from '../../config/testing/settings.ts';
 import { readConfig } from '../../testing/config.ts';
@@ -64,6 +65,7 @@ test('an EKU that is listed by both name and OID counts once', () => {
 });
 
 test('a profile that its CA cannot issue is not offered, and the log says why', () => {
+  allowWarnings('profile is unavailable');
   const text = web('eku = ["client_auth"]');
   const lines: string[] = [];
   const log = textLog((line) => lines.push(line));

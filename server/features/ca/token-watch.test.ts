@@ -4,10 +4,12 @@ import * as assert from 'uvu/assert';
 import type { Log } from '../../../io/log.ts';
 import { assertRunsAgain } from '../../../io/testing/budget.ts';
 import { SILENT_LOG, textLog } from '../../../io/testing/logs.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { Authorities } from './issuers.ts';
 import { TokenWatch } from './token-watch.ts';
 
 test('failed keys reconnect one at a time, and changing module output is logged once', async () => {
+  allowWarnings('the token is unavailable');
   const probes: (() => void)[] = [];
   const key = {
     lastCause: () => 'unplugged',
@@ -46,6 +48,7 @@ test('an idle node signs once in five minutes, and pings its token in between', 
 
 test('after any outages, a token is probed again, and only once at a time', () =>
   assertRunsAgain((hold) => {
+    allowWarnings('the token is unavailable');
     let error: string | undefined;
     const probe = async (): Promise<void> => {
       error = await hold().then(() => undefined, String);

@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import type { MembershipView } from '../../../core/gossip/members/membership.ts';
 import { PROTOCOL } from '../../../core/gossip/versions/protocol.ts';
 import { settingsDrift } from '../../../core/gossip/versions/settings-drift.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { comparedAs } from '../../config/compared-text.ts';
 import type { Config } from '../../config/config.ts';
 import { fingerprints } from '../../config/fingerprints.ts';
@@ -64,6 +65,7 @@ test('a fingerprint that is not of a public value is never shown', () => {
 });
 
 test('a value is unknown until the peer serves the one that it announced', async () => {
+  allowWarnings('Error: timeout');
   const { peer, shown } = pair('validity_days = 5', 'validity_days = 7');
   for (const served of [undefined, 'validity_days = 8']) {
     peer.served = served;

@@ -19,8 +19,16 @@ import { assertEmpty } from '../../../io/peer/testing/empty-intake.ts';
 import { assertBudgetIsRestored, type Hold, withEntryCount } from '../../../io/testing/budget.ts';
 import { fakeRequest } from '../../../io/testing/fake-http.ts';
 import { SILENT_LOG } from '../../../io/testing/logs.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { Endpoints, type PeerSide } from './endpoints.ts';
 import { acceptMux } from './mux-server.ts';
+
+allowWarnings(
+  'duplicate message',
+  'message has the wrong Content-Type',
+  'message is too large',
+  'request failed with an internal error',
+);
 
 const LIMITS = { bytes: 300, bytesOfOne: 200, requestsOfOne: 5 };
 const { type, maxBytes } = GOSSIP_PATHS.fast;

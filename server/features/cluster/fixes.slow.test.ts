@@ -2,6 +2,7 @@
 
 import { cpSync } from 'node:fs';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { fixSuite, followFix, shell, skipTime } from '../../testing/fixes.ts';
 import { SHUTDOWN_GRACE_MS } from './restart-grace.ts';
@@ -101,6 +102,7 @@ async function errorsOf({ server: { health } }: FileNode): Promise<readonly stri
 }
 
 test('a member that has lost its [gossip] section gets it back', async () => {
+  allowWarnings('node permanently removed', 'gossip-missing');
   for (const node of Object.values(await pair())) {
     const { text } = node;
     await loseGossip(node);
@@ -112,6 +114,7 @@ test('a member that has lost its [gossip] section gets it back', async () => {
 });
 
 test('the last member, without its [gossip] section, becomes a single node', async () => {
+  allowWarnings('gossip-missing');
   const { a, b } = await pair();
   await lose(a);
   await loseGossip(b);
@@ -129,6 +132,7 @@ test('the last member, without its [gossip] section, becomes a single node', asy
 });
 
 test('an issuance log that has lost one of two voters', async () => {
+  allowWarnings('created the key for a new issuance log');
   const a = await (await FileNode.create(LOG)).start();
   const b = await FileNode.create(`existing_cluster = true\npeers = ["${a.url}"]\n${LOG}`);
   b.copyKeys(a);

@@ -2,12 +2,14 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { PeerSide } from './endpoints.ts';
 import { FileNode } from './testing/file-node.ts';
 
 test.after(FileNode.stopAll);
 
 test('the keys for join requests are derived on demand, from the current secret', async () => {
+  allowWarnings('cluster secret rotated');
   const node = await (await FileNode.create()).start();
   const { engine } = node.server;
   const earlier = engine.gossip() as PeerSide;

@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { LaterFile } from '../../ca/files/ca-files.ts';
 import { renewalFiles, rootListFile } from '../../ca/testing/ceremony.ts';
 import { openCa } from '../../ca/testing/open-ca.ts';
@@ -25,6 +26,11 @@ function keyIdsOf({ policy }: ServerNode): Record<string, string> {
 }
 
 test('another default CA keeps the secret, even if it could not be saved', async () => {
+  allowWarnings(
+    'cannot read its journal',
+    'cannot save the cluster secret',
+    'two CAs have the same name',
+  );
   for (const isSaved of [true, false]) {
     const host = new SecretHost(`default-${isSaved}`);
     if (!isSaved) host.server = `cluster_secret_file = "${host.path('akamu.db/secret.pem')}"`;
@@ -36,6 +42,7 @@ test('another default CA keeps the secret, even if it could not be saved', async
 });
 
 test('a secret that cannot be saved is a failure until a retry succeeds', async () => {
+  allowWarnings('cannot read its journal', 'cannot save the cluster secret');
   const host = new SecretHost('unsaved');
   await host.fingerprint();
   writeFileSync(host.path('obstacle'), '');
@@ -70,6 +77,7 @@ test('replaced files keep the secret and the first key, even on a node that is a
 });
 
 test('files that are replaced during an upgrade get a warning', async () => {
+  allowWarnings('the CA has a new key');
   const host = new SecretHost('upgraded');
   const settings = await host.run(async (node) => {
     const meta = new Map(['ca-key/default', 'cluster-secret'].map((name) => [name, null]));
@@ -83,6 +91,7 @@ test('files that are replaced during an upgrade get a warning', async () => {
 });
 
 test('a revoked key signs nothing and is not certified again, whatever becomes of its file', async () => {
+  allowWarnings('clients will reject', 'ca-revoked');
   const host = new SecretHost('revoked');
   const revoking = (node: ServerNode, reason: number): LaterFile => {
     const { serial } = node.defaultCa.issuer.certificate;

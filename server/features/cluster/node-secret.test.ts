@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { openCa } from '../../ca/testing/open-ca.ts';
 import { plainConfig } from '../ca/plain-config.ts';
 import { caContext, replaceFiles, SecretHost } from './testing/secret-host.ts';
@@ -35,6 +36,7 @@ test('without the secret, replaced files are refused with a remedy', async () =>
 });
 
 test("a database refuses another secret, and a deleted CA's secret is not reused", async () => {
+  allowWarnings('belonged to a different CA');
   const [first, second] = [new SecretHost('first'), new SecretHost('second')];
   const secret = await first.fingerprint();
   assert.is.not(await second.fingerprint(), secret);

@@ -5,6 +5,7 @@ import { createServer, type RequestListener } from 'node:http';
 import * as assert from 'uvu/assert';
 import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { runExpecting } from '../../cli/testing/command.ts';
 import { distinct } from '../../testing/distinct-host.ts';
 import { fixSuite, jumpClock, skipTime } from '../../testing/fixes.ts';
@@ -66,6 +67,13 @@ async function withRemovedUrl(
 }
 
 test('nodes that have removed each other report that, until they have rejoined', async () => {
+  allowWarnings(
+    'node permanently removed',
+    'ca: the certificate of',
+    'the server certificate is not valid yet',
+    'this node was removed from the cluster',
+    'peer handshake failed authentication',
+  );
   const { a, b, ids } = await pair();
   await b.stop();
   await remove(a, ids.b);
@@ -116,6 +124,11 @@ test('node remove asks at a terminal, unless it has --yes', async () => {
 });
 
 test('a node that knows of its removal is not reported', async () => {
+  allowWarnings(
+    'X-Akamu-Node-Id belongs to a removed node',
+    'a peer reports that this node was removed',
+    'peer handshake rejected',
+  );
   const { a, b, ids } = await pair();
   await remove(a, ids.b);
   await b.until('stop serving', () => b.server.engine.unreadyReason !== undefined);

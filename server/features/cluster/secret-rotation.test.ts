@@ -9,6 +9,7 @@ import { MAX_SECRET_ROTATIONS } from '../../../core/features/cluster/rekey.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
 import { ClusterSecret, SEED_BYTES } from '../../../io/peer/identity/cluster-secret.ts';
 import { sealShare } from '../../../io/peer/identity/secret-share.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { withMembers } from '../../testing/members.ts';
@@ -37,6 +38,7 @@ test('a rekey is refused for a member that was not approved or is down, or if it
   }));
 
 test('a node finds a new share behind a page of others, and the largest share is valid', () => {
+  allowWarnings('cannot decrypt the new cluster secret', 'cluster secret rotated');
   return withMembers(async (start) => {
     const member = await start('a', { gossip: {} });
     const { command, cluster } = member.engine.operator() as OperatorSide;

@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { fixSuite, singleNode } from '../../testing/fixes.ts';
 import { BASE_URL } from '../../testing/installation.ts';
@@ -38,6 +39,7 @@ async function enroll(node: FileNode, serial: string): Promise<string> {
 }
 
 test('config check fails while attested devices would stop renewing by default', async () => {
+  allowWarnings('devices-cannot-renew');
   const node = await singleNode('[attestation]\napple_roots = ["vendor.der"]\n');
   writeFileSync('vendor.der', VENDOR.der);
   const allow = (line: string) => node.edit((text) => text.replace(/(?<=der"\]\n).*/s, line));

@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
 import { disconnectFrom, fakeRequest, respondTo } from '../../../io/testing/fake-http.ts';
 import { SILENT_LOG } from '../../../io/testing/logs.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { readConfig } from '../../testing/config.ts';
 import { type EstOptions, estHandler } from './est.ts';
 import { PROFILE, section } from './testing/issuer.ts';
@@ -13,6 +14,7 @@ const ISSUER = 'https://issuer.test';
 const TOKEN = `e30.${Buffer.from(JSON.stringify({ iss: ISSUER })).toString('base64url')}.`;
 
 test('after any requests, errors and disconnects, all 1,000 slots are free again', async () => {
+  allowWarnings('internal error', 'request failed');
   const text = `est_listen_addr = "127.0.0.1:9443"\n${PROFILE}${section(ISSUER)}`;
   const loaded = readConfig(text, 'akamu.toml');
   assert.ok(loaded.ok);

@@ -24,6 +24,7 @@ import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr, signCsr } from '../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../io/pki/x509/name.ts';
 import { encodedOid } from '../../../io/pki/x509/oids.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { NO_LOOPBACK_RANGE } from '../../../tools/rig/requirements.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
@@ -78,6 +79,7 @@ function exchange(request: string): Promise<string> {
 }
 
 test('cacerts has the issuing certificate and, last, the root', async () => {
+  allowWarnings('debug: recording');
   const files = ['cert', 'root'].map((name) =>
     readFileSync(join(node.data, `ca/${name}.pem`), 'utf8'),
   );
@@ -192,6 +194,7 @@ test('a certificate that cannot renew gets the challenge, so the device can enro
 });
 
 test('simpleenroll does not turn a device away while a peer may know its certificate', async () => {
+  allowWarnings('request failed');
   const a = await (await withEst(await FileNode.create())).start();
   const b = await withEst(await a.addPeer());
   await b.restart();

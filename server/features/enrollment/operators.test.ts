@@ -2,6 +2,7 @@
 
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { fixSuite, jumpClock, singleNode } from '../../testing/fixes.ts';
 import type { FileNode } from '../cluster/testing/file-node.ts';
 import { akamu, createKey, Device, json, send, withEst } from './testing/device.ts';
@@ -116,6 +117,7 @@ test('a recall says that it cannot notify a device, and notices its renewal', as
 });
 
 test('a device that stops renewing becomes overdue, until it renews', async () => {
+  allowWarnings('certificates-overdue', 'clock-untrusted', 'the clock jumped');
   const node = await estNode();
   const device = await new Device('r1.net.test').enroll(node, await createKey(node));
   assert.is(await finding(node, 'certificates-overdue'), undefined);

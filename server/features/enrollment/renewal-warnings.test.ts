@@ -1,6 +1,7 @@
 // What `config check`, `reload` and `status` say when a change ends renewals, on a real node.
 
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { fixSuite, singleNode } from '../../testing/fixes.ts';
 import { akamu, createKey, Device, json, withEst } from './testing/device.ts';
 
@@ -13,6 +14,7 @@ description = "Routers"
 description = "Servers"`;
 
 test('an imposed profile is reported with its devices, until the advice is followed', async () => {
+  allowWarnings('devices-cannot-renew');
   const node = await (await withEst(await singleNode(), PROFILES)).start();
   const said = async (...args: string[]) => (await akamu(node, ...args)).replace(/\s+/g, ' ');
   const finding = async () => {

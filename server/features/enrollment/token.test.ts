@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import type { Identifier } from '../../../core/lib/names/identifier.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { fixSuite, singleNode, skipTime } from '../../testing/fixes.ts';
 import type { FileNode } from '../cluster/testing/file-node.ts';
@@ -47,6 +48,7 @@ async function problems(node: FileNode): Promise<readonly string[]> {
 }
 
 test('a section that the policy closes loads, but fails the check and is a finding', async () => {
+  allowWarnings('config-blocks-clients');
   const { node } = await setUp();
   const dns = 'names = ["dns:{repo}.ci.test"]';
   node.edit((text) => `${text.replace(/^names.*/m, dns)}\n[policy]\ndenied_names = ["ci.test"]\n`);
@@ -149,6 +151,7 @@ test('a token in the wrong header or operation is told where it belongs', async 
 });
 
 test('the log has the detail of a refusal, no file has a token, and the recording replays', async () => {
+  allowWarnings('debug: recording');
   const { issuer, node, enroll } = await setUp('[debug]\nrecord_dir = "recordings"');
   const tokens = [issuer.token({ owner: '43' }), issuer.token()];
   refused(await enroll(tokens[0]), 403, /claim "owner" must have the configured value\n/);
@@ -220,6 +223,7 @@ test('a certificate from a token is never overdue or missed', async () => {
 });
 
 test('an outage of the issuer gives 503 and a finding, and the node stays ready', async () => {
+  allowWarnings('request failed');
   const { issuer, node, enroll } = await setUp('', ({ responses }) => responses.set('/jwks', 500));
   const reply = await enroll();
   refused(reply, 503, /keys of the token's issuer are unavailable; try again/);
@@ -234,6 +238,7 @@ test('an outage of the issuer gives 503 and a finding, and the node stays ready'
 });
 
 test('a missing key file fails `config check`, but not a start, and a reload can fix it', async () => {
+  allowWarnings('request failed');
   const { node, enroll } = await setUp('jwks_file = "missing.json"');
   const { code, out, err } = await node.run('config', 'check');
   assert.ok(code !== 0 && /missing\.json: no such file/.test(out + err), out + err);

@@ -16,6 +16,7 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA as RECORDS } from '../../../core/modules.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { OpenedCa } from '../../ca/ca.ts';
 import { firstSecret, writeSecretFile } from '../../ca/files/cluster-secret-file.ts';
 import { openCa } from '../../ca/testing/open-ca.ts';
@@ -205,6 +206,7 @@ test('the database must be readable, and its cluster secret present', async () =
 });
 
 test("name constraints must allow all of the server's names, also before the CA exists", async () => {
+  allowWarnings('this CA was created with', 'clients will reject');
   const good = `${HTTPS}${TLS}[ca]\nname_constraints = ["example.com"]`;
   const bad = `former_base_urls = ["https://old.example.org"]\n${good}`;
   for (const passed of [NO_CA_YET, PASSED]) {

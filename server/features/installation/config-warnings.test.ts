@@ -8,6 +8,7 @@ import type { Selection } from '../../../core/crdt/columns.ts';
 import { NO_EVENT } from '../../../core/crdt/record.ts';
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { writeSecretFile } from '../../ca/files/cluster-secret-file.ts';
 import { runChecks } from '../../testing/checks.ts';
 import { liveConfigOf } from '../../testing/live-config.ts';
@@ -74,6 +75,7 @@ test('a proxy that may pass TLS through is advised to use the PROXY protocol', a
 });
 
 test('a finding lasts until a reload succeeds with a file that lacks its cause', async () => {
+  allowWarnings('reload failed');
   const { reload, codes } = runningNode('[log]');
   reload('[notices]\nsmtp_url = "smtp://mail.test"');
   assert.equal(await codes(), [ADVICE]);

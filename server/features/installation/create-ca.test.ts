@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { describeError } from '../../../io/operator-error.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
@@ -155,6 +156,7 @@ test('a database that cannot be read stops the command', async () => {
 });
 
 test('a node without data creates no root while its cluster runs, or if it is a member', async () => {
+  allowWarnings('peer handshake failed authentication');
   const gossip = `127.0.0.1:${await freeStablePort()}`;
   const first = await (await FileNode.create(`listen_addr = "${gossip}"`)).start();
   const peers = `peers = ["http://${gossip}"]`;
@@ -172,6 +174,7 @@ test('a node without data creates no root while its cluster runs, or if it is a 
 });
 
 test('a second CA is created on one node only, even before it has issued anything', async () => {
+  allowWarnings('X-Akamu-Node-Id header rejected by peer', 'shared settings differ between nodes');
   const first = await (await FileNode.create()).start();
   const [second, third] = [await first.addPeer(), await first.addPeer()];
   for (const node of [first, second, third]) addLab(node);
@@ -210,6 +213,7 @@ test("a second CA gets the default CA's organization and password, and a name of
 });
 
 test('an existing second CA keeps its name and its plain key, which is reported', async () => {
+  allowWarnings('a password is configured');
   const node = await singleNode();
   addLab(node);
   for (const id of ['default', 'lab']) await create(node, '--ca', id);

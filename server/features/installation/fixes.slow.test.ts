@@ -3,6 +3,7 @@
 import { appendFileSync, chmodSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS } from '../../../core/lib/time.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { put } from '../../cli/testing/node-directory.ts';
 import { fixSuite, followFix, shell, singleNode, skipTime } from '../../testing/fixes.ts';
 import { nightlyCheck } from '../backup/nightly-check.ts';
@@ -38,6 +39,14 @@ test('no backup of the keys', async () => {
 });
 
 test('daily backups that have stopped', async () => {
+  allowWarnings(
+    'held withdrawals discarded',
+    'journal replayed',
+    'journal-held',
+    'journal-replaced',
+    'the database has lost',
+    'backups-stopped',
+  );
   const node = await backedUp();
   for (const day of [1, 2]) {
     await node.server.health.refresh();
@@ -64,6 +73,7 @@ test('an old backup', async () => {
 });
 
 test('a restore that has lost a new token', async () => {
+  allowWarnings('data-loss', 'operator-locked');
   const node = await backedUp();
   await shell(node, 'akamu operator create owner --role administrator');
   await shell(node, 'akamu backup backup --force');
@@ -102,6 +112,7 @@ test('the journal of another CA', async () => {
 });
 
 test('a config file with an error', async () => {
+  allowWarnings('reload failed', 'reload-needed');
   const node = await (await singleNode()).start();
   node.edit((text) => `${text}[log]\nlevel = "loud"`);
   node.server.reload();
@@ -110,6 +121,7 @@ test('a config file with an error', async () => {
 });
 
 test('a setting that needs a restart', async () => {
+  allowWarnings('setting changed');
   const node = await (await singleNode()).start();
   node.edit((text) => `${text}validity_days = 30`);
   await node.run('reload');
@@ -117,6 +129,7 @@ test('a setting that needs a restart', async () => {
 });
 
 test('a key that other users can read', async () => {
+  allowWarnings('secret-readable');
   const node = await (await singleNode()).start();
   chmodSync('data/ca/key.pem', 0o644);
   await followFix(node, 'secret-readable', 'chmod ');

@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { runChecks } from '../../testing/checks.ts';
 import { liveConfigOf } from '../../testing/live-config.ts';
 import { UNAPPLIED_CONFIG_CHECK } from './unapplied-config.ts';
@@ -23,6 +24,7 @@ function runningNode() {
 }
 
 test('a failed reload is a finding until the corrected file is active', async () => {
+  allowWarnings('reload failed');
   const { edit, reload, found } = runningNode();
   edit('nonsense = 1');
   assert.equal(await found(), {}, 'an edit in progress must not be a finding');
@@ -35,6 +37,7 @@ test('a failed reload is a finding until the corrected file is active', async ()
 });
 
 test('a setting that needs a restart is a finding until the edit is undone', async () => {
+  allowWarnings('setting changed');
   const { edit, reload, found } = runningNode();
   edit(`listen_addr = "127.0.0.1:9"\n${RELOADABLE}`);
   reload();
@@ -47,6 +50,7 @@ test('a setting that needs a restart is a finding until the edit is undone', asy
 });
 
 test('a setting of a CA is named by the ID of that CA', async () => {
+  allowWarnings('setting changed');
   const { edit, reload, found } = runningNode();
   edit('[[ca]]\nvalidity_days = 7\n');
   reload();

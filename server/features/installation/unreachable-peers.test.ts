@@ -1,6 +1,7 @@
 // What a node says about its config while its peer is unreachable.
 
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { fixSuite } from '../../testing/fixes.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
 
@@ -22,6 +23,7 @@ test('config check and reload say that their prediction may be incomplete', asyn
 });
 
 test('settings are compared only with a reachable peer', async () => {
+  allowWarnings('shared settings differ between nodes');
   const a = await (await FileNode.create()).start();
   const b = await a.addPeer();
   await b.stop();

@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
@@ -36,6 +37,7 @@ async function haveLogged(members: readonly Member[], count: number): Promise<vo
 }
 
 test('nodes agree on a log over HTTP and backfill earlier certificates', () => {
+  allowWarnings('shared settings differ between nodes');
   return withMembers(async (start) => {
     const first = await start('a', { gossip: {} });
     const second = await start('b', { gossip: { peers: [first.url] } });

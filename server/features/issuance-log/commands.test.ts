@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { encodeName } from '../../../io/pki/x509/name.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { runCommandLine } from '../../cli/run.ts';
 import { hostProof } from '../../commands.ts';
 import { SCHEMA } from '../../testing/config.ts';
@@ -124,6 +125,7 @@ test('any address of a CA leads to its log', async ({ node }) => {
 });
 
 test('a copy of a log in a directory can be audited', async ({ node }) => {
+  allowWarnings('LogError');
   await node.issue([certificate(1, 'a.example.com')]);
   const nowhere = await run(node, 'verify', node.folder, '--anchor', node.path('anchor.pem'));
   assert.match(nowhere.line, /is not a copy of a log: it has no "checkpoint" file/);

@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import { numbered } from '../../../core/features/issuance-log/testing/memory-tiles.ts';
 import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
 import { disconnectFrom, fakeRequest, respondTo } from '../../../io/testing/fake-http.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { LogView } from './endpoints.ts';
 import { withLog } from './route.ts';
 import { ServedLog } from './testing/served-log.ts';
@@ -100,6 +101,7 @@ test('under too many concurrent requests, some are told to retry', async (contex
 });
 
 test('after any requests, errors and disconnects, all 16 slots are free again', ({ view }) => {
+  allowWarnings('it failed');
   const requests = {
     plain: { url: '/ca/log/1/checkpoint' },
     compressed: { url: '/ca/log/1/tile/entries/000', headers: { 'accept-encoding': 'gzip' } },

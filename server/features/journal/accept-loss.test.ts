@@ -4,6 +4,7 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { withHost } from '../ca/testing/host.ts';
 import { issue, problems } from './testing/host.ts';
 import { filesOf, restore, revokeAfterBackup } from './testing/restore.ts';
@@ -13,6 +14,7 @@ useCheapPassphrases(test);
 
 test('a restore says what it loses, and a better backup is kept until the loss is accepted', () =>
   withHost(async (host) => {
+    allowWarnings('data-loss', 'journal replayed', 'the database has lost');
     await revokeAfterBackup(host);
     await issue(host.node);
     writeFileSync(host.path('passphrase'), 'twelve chars');
@@ -44,6 +46,7 @@ test('a restore says what it loses, and a better backup is kept until the loss i
 
 test('the last backup from before rows were lost is kept, and a later one is incomplete', () =>
   withHost(async (host) => {
+    allowWarnings('database records are missing or corrupted', 'journal replayed');
     await revokeAfterBackup(host);
     await host.stop();
     filesOf(host).sql(lose('certificate'));

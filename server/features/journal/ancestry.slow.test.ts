@@ -7,6 +7,7 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { headerLine } from '../../node/journal/lines.ts';
 import type { Member } from '../../testing/member.ts';
@@ -22,6 +23,16 @@ import {
   revoke,
   withLaterRevocation,
 } from './testing/host.ts';
+
+allowWarnings(
+  'data-loss',
+  'held withdrawals discarded',
+  'journal replayed',
+  'journal-held',
+  'journal-replaced',
+  'node permanently removed',
+  'the database has lost',
+);
 
 const realHostname = os.hostname();
 

@@ -3,12 +3,14 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { unwritable } from '../../node/journal/failures.ts';
 import { fixSuite, shell, singleNode } from '../../testing/fixes.ts';
 
 const test = fixSuite();
 
 test('the advice for a deleted journal holds with and without a restore', async () => {
+  allowWarnings('journal-replaced');
   const node = await (await singleNode()).start();
   await shell(node, 'akamu cert create www.example.com');
   await node.stop();

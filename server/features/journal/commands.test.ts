@@ -3,12 +3,14 @@
 import { rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { withHost } from '../ca/testing/host.ts';
 import { crlOf, revoke } from './testing/host.ts';
 import { filesOf, restore, revokeAfterBackup } from './testing/restore.ts';
 
 test('journal forget needs a confirmation, and a stopped node that has not replayed', () =>
   withHost(async (host) => {
+    allowWarnings('journal replayed', 'the database has lost');
     const serial = await revokeAfterBackup(host);
     assert.match(await host.run('journal forget --yes'), /^1 .*the node is running/);
     await host.stop();
@@ -25,6 +27,7 @@ test('journal forget needs a confirmation, and a stopped node that has not repla
 
 test("a rehearsal's withdrawals are held until an operator confirms a choice", () =>
   withHost(async (host) => {
+    allowWarnings('journal replayed', 'the database has lost');
     const serial = await revokeAfterBackup(host);
     await host.stop();
     rmSync(filesOf(host).journal);

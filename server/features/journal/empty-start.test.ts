@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { Agent, request } from 'undici';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
 
 const REFUSAL = /has run before, but the database .* is empty/s;
@@ -98,6 +99,7 @@ test("another node's journal does not count", async () => {
 });
 
 test('a journal that would only be held does not count, but can be applied', async () => {
+  allowWarnings('no server is listening', "stopped waiting for the cluster's data");
   const node = await stoppedNode();
   const [own] = filesOf(node, 'ca/journal-*');
   renameSync(own!, own!.replace(/log$/, '1.earlier'));
@@ -135,6 +137,7 @@ test('a node with a peer or existing_cluster starts, and waits for the data', as
 });
 
 test('having waited for a peer does not lift the guard, but giving up does', async () => {
+  allowWarnings("stopped waiting for the cluster's data");
   const [peer, node] = [await FileNode.create(), await stoppedNode()];
   const { text } = node;
   const wait = async () => {
@@ -158,6 +161,7 @@ test('having waited for a peer does not lift the guard, but giving up does', asy
 });
 
 test('nodes that have all lost their databases do not serve while one holds a revocation', async () => {
+  allowWarnings('journal replayed', 'the database has lost');
   const [a, b] = [await (await FileNode.create()).start(), await FileNode.create()];
   const file = join(a.directory, 'leaf');
   for (const line of [
@@ -191,6 +195,7 @@ test('nodes that have all lost their databases do not serve while one holds a re
 });
 
 test('a first start that has failed after saving the secret does not block the next', async () => {
+  allowWarnings('peer handshake failed authentication');
   const [running, node] = [await (await FileNode.create()).start(), await FileNode.create()];
   const { text } = node;
   node.edit(() => text.replace(new URL(node.url).host, new URL(running.url).host));
@@ -203,6 +208,7 @@ test('a first start that has failed after saving the secret does not block the n
 });
 
 test('the secret of another CA is no evidence', async () => {
+  allowWarnings('belonged to a different CA');
   const [other, node] = [await stoppedNode(), await stoppedNode()];
   remove(node, 'akamu.db*', 'ca/journal-*');
   renameSync(join(other.data, 'ca/cluster-secret.pem'), join(node.data, 'ca/cluster-secret.pem'));

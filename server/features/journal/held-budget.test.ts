@@ -5,8 +5,11 @@ import { keyText } from '../../../core/crdt/record.ts';
 import { done } from '../../../core/runtime/result.ts';
 import { assertRunsAgain } from '../../../io/testing/budget.ts';
 import { withStub } from '../../../io/testing/builtin-stub.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { type HeldJournal, HeldJournals, type Holder } from './held.ts';
+
+allowWarnings('it failed');
 
 const ENTRY = { kind: 'certificate', id: '01', fields: {} };
 

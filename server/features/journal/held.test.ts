@@ -3,6 +3,7 @@
 import { copyFileSync, rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { Member } from '../../testing/member.ts';
 import {
   crlOf,
@@ -13,6 +14,14 @@ import {
   revoke,
   withLaterRevocation,
 } from './testing/host.ts';
+
+allowWarnings(
+  'data-loss',
+  'held withdrawals discarded',
+  'journal replayed',
+  'journal-held',
+  'the database has lost',
+);
 
 const held = async (member: Member) => (await findings(member, 'journal-held')).join();
 

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { withMembers } from '../../testing/members.ts';
 import { goesBackWhileRunning } from './testing/going-back.ts';
@@ -16,6 +17,14 @@ import {
   revoke,
   withLaterRevocation,
 } from './testing/host.ts';
+
+allowWarnings(
+  'audit log forked after a restore',
+  'cannot write its journal',
+  'data-loss',
+  'journal replayed',
+  'the database has lost',
+);
 
 test(
   'a test restore next to production applies its journal, and adds nothing to it',

@@ -23,6 +23,7 @@ import {
   withSteps,
 } from '../../../io/testing/parts.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { entryLine } from '../../node/journal/lines.ts';
 import { PAGE_SERIALS, readRestored } from './forgetting.ts';
@@ -34,6 +35,7 @@ const blockedKey = (id: string) =>
   sampleRecord('compromised-key', id, 1, { made: first(STAMP, { atMs: 1 }) });
 
 test('a held journal is released only once all of its pages are applied', async () => {
+  allowWarnings('injected failure');
   for (const count of countsAround(LIMITS.selectionPage)) {
     const entries = numberedIds(count).map(blockedKey);
     const apply = async (step: Step) => {
@@ -66,6 +68,7 @@ test('a held journal is released only once all of its pages are applied', async 
 });
 
 test('a lost row is found on any page, and a failed page is reported', async () => {
+  allowWarnings('cannot compare the database with its journal');
   const records = numberedIds(LIMITS.selectionPage + 1).map(blockedKey);
   const file = join(tempDir(), 'journal.log');
   writeFileSync(file, records.map(entryLine).join(''));

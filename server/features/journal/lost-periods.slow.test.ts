@@ -3,11 +3,14 @@
 import { rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { Member } from '../../testing/member.ts';
 import { withHost } from '../ca/testing/host.ts';
 import { issue, onHost, post, problemsAfterSync } from './testing/host.ts';
 import { filesOf, restore } from './testing/restore.ts';
+
+allowWarnings('journal-replaced', 'the database has lost');
 
 const REVOKE = 'cert revoke --yes --exact-name';
 const WARNING =

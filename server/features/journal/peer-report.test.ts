@@ -3,9 +3,12 @@
 import { rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { AsideFile } from '../../node/journal/directory.ts';
 import { wasAsideAccepted } from './peer-report.ts';
 import { crlOf, issue, onHost, post, problemsAfterSync, revoke } from './testing/host.ts';
+
+allowWarnings('journal-replaced');
 
 const MISSING: AsideFile = { file: 'journal.100.missing', reason: 'missing', sinceMs: 100 };
 const STARTED_MS = 200;

@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import type { Member } from '../../testing/member.ts';
 import { issue, onHost, post, revoke } from './testing/host.ts';
@@ -14,6 +15,14 @@ import {
   repairWhileRunning,
   revert,
 } from './testing/rows.ts';
+
+allowWarnings(
+  'data-loss',
+  'database records are missing or corrupted',
+  'journal replayed',
+  'login failed',
+  'request processing failed',
+);
 
 async function statusWith(member: Member, token?: string): Promise<number> {
   const headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };

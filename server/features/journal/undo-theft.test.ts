@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../io/pki/x509/crl-reader.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { configAt } from '../../cli/testing/node-directory.ts';
 import { fixSuite, shell } from '../../testing/fixes.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
@@ -26,6 +27,13 @@ async function revokedSerials({ file, data }: FileNode): Promise<readonly string
 }
 
 test("the thief's revocation is undone, and their certificate stays revoked", async () => {
+  allowWarnings(
+    'held withdrawals discarded',
+    'journal replayed',
+    'message cannot be decrypted',
+    'node permanently removed',
+    'the database has lost',
+  );
   const a = await (await FileNode.create()).start();
   const b = await a.addPeer();
   const oldId = (await json(b, 'cluster status')).node;

@@ -15,6 +15,7 @@ import {
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import {
   crlOf,
@@ -27,6 +28,18 @@ import {
   revoke,
   withLaterRevocation,
 } from './testing/host.ts';
+
+allowWarnings(
+  'another program has changed',
+  'cannot read a journal',
+  'cannot read its journal',
+  'cannot write its journal',
+  'data-loss',
+  'journal replayed',
+  'journal-replaced',
+  'belonged to a different CA',
+  'the database has lost',
+);
 
 for (const [name, damage] of Object.entries(DAMAGE)) {
   test(

@@ -13,6 +13,7 @@ import { hostTls } from '../../../io/pki/client-tls.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { Config } from '../../config/config.ts';
 import { parseConfig } from '../../config/testing/settings.ts';
 import type { Check } from '../../health/check.ts';
@@ -190,6 +191,12 @@ test('after a clock that was ahead is corrected, an overdue certificate is repor
 });
 
 test('a failed database is reported once without that database, and again if it recurs', async () => {
+  allowWarnings(
+    'cannot send notification',
+    'certificates-overdue',
+    'notification-undelivered',
+    'database-unavailable',
+  );
   const engine = { unreadyReason: 'disk I/O error' as string | undefined, isDatabaseDown: true };
   const side = () => (engine.unreadyReason ? 'stopped' : member.engine.operator());
   const look = node(byHook, DISK_SPACE, side, engine);
@@ -269,6 +276,7 @@ test('Alertmanager is sent a problem on every run, until the problem is gone', a
 });
 
 test('Alertmanager can tell an error from a warning by the label finding_severity', async () => {
+  allowWarnings('It is broken');
   const notices = { ...byHook.notices, webhookFormat: 'alertmanager' as const };
   const broken: Check = {
     finds: { broken: { severity: 'error', scope: 'node', doc: '' } },
@@ -287,6 +295,7 @@ test('Alertmanager can tell an error from a warning by the label finding_severit
 });
 
 test('a notification leaves out the details that need a role', async () => {
+  allowWarnings('A setting differs');
   const restricted: Check = {
     finds: { hidden: { severity: 'error', scope: 'node', doc: '', detailsRole: 'ca_operations' } },
     run: () => [
@@ -325,6 +334,7 @@ test('untrusted text in an email cannot inject a header, a recipient or markup',
 });
 
 test('Retry-After is respected as seconds or as a date, for a day at most', async () => {
+  allowWarnings('certificates-expired');
   const config = configure(
     `webhook_url = "${byHook.notices.webhookUrl}"\nwebhook_format = "alertmanager"`,
   );

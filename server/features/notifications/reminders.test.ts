@@ -1,6 +1,7 @@
 // Reminders from a running node, for people who have logged in, to a test mail server.
 
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { FaultyProvider } from '../../../tools/rig/faulty-provider.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { fixSuite, singleNode, skipTime } from '../../testing/fixes.ts';
@@ -81,6 +82,7 @@ test('a recipient who is deferred is retried after a pause, and holds up no othe
 });
 
 test('a recipient who does not exist is audited and skipped', async () => {
+  allowWarnings('reminder rejected');
   const { node, run } = await start(['a', 'b']);
   post.answersByRecipient.set('a@example.com', '550 5.1.1 no such user');
   assert.is(await run(), '');

@@ -10,6 +10,7 @@ import * as assert from 'uvu/assert';
 import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { REVOKED_SERIAL } from '../../../core/features/acme/records/revoked-serial.ts';
 import { StoreError } from '../../../io/store/store.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { Member } from '../../testing/member.ts';
 import { type Start, withMembers } from '../../testing/members.ts';
@@ -105,6 +106,7 @@ test('the list that was loaded at the start still applies while the database is 
 
 test("a peer's revocation applies as soon as it is stored", () =>
   withWebhook(async ({ member, settings, serial, start }) => {
+    allowWarnings('shared settings differ between nodes');
     const peer = await start('b', { settings, gossip: { peers: [member.url] } });
     assert.match(await notify(peer), 'HTTP 200');
     await importRevocation(member, serial);
@@ -117,6 +119,7 @@ test("a peer's revocation applies as soon as it is stored", () =>
 
 test('a revocation that bypasses the core, as in a replay, applies once the database reopens', () =>
   withWebhook(async ({ member, settings, serial }) => {
+    allowWarnings('request processing failed');
     member.reload({ settings });
     assert.match(await notify(member), 'HTTP 200');
     const { store, driver } = member.engine.running!;

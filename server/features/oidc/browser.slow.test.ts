@@ -1,6 +1,7 @@
 // Single sign-on with a real browser, a real provider and two nodes.
 
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { UI } from '../../console/paths.ts';
@@ -28,6 +29,7 @@ function untilShown(node: Member, path: string, text: string): Promise<void> {
 suiteInChromium('single sign-on', (test, startBrowser) => {
   test('a person logs in across two nodes, changes groups, and is disabled', () =>
     withMembers(async (start, atEnd) => {
+      allowWarnings('login failed');
       const port = await freeStablePort();
       const consoleUrl = `http://127.0.0.1:${port}`;
       const claims = { email: '<i>jane@example.com', email_verified: true, groups: ['pki-admins'] };

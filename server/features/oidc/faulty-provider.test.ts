@@ -4,6 +4,7 @@ import type { ServerResponse } from 'node:http';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { hostTls } from '../../../io/pki/client-tls.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { Faults } from '../../../tools/rig/faulty-provider.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { runCommand } from '../../cli/testing/command.ts';
@@ -17,6 +18,8 @@ import { OIDC_CHECKS } from './checks.ts';
 import { CALLBACK_PATH, START_PATH } from './login.ts';
 import { CONSOLE, logIn, sessionOf, withProvider } from './testing/logins.ts';
 import { CLIENT_SECRET, oidcSettings } from './testing/settings.ts';
+
+allowWarnings('login failed');
 
 const ROLE_IN_USER_INFO: Faults = {
   claims: { groups: undefined },

@@ -4,6 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
 import { fakeRequest } from '../../../io/testing/fake-http.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { newAttempt } from '../../openid/attempt.ts';
 import { readConfig } from '../../testing/config.ts';
 import type { SignOnRequest } from '../operators/single-sign-on.ts';
@@ -49,6 +50,7 @@ test('after any failed logins, all 64 slots are free again', async () => {
 
 test('a callback is refused without its cookie, without TLS, and on a node that has stopped', () =>
   withProvider(async (node) => {
+    allowWarnings('login failed');
     const uninvited = await fetch(node.url + CALLBACK_PATH);
     assert.match(await uninvited.text(), 'did not start in this browser');
     const loaded = readConfig(oidcSettings('https://127.0.0.1:1', CONSOLE), 'akamu.toml');

@@ -12,6 +12,7 @@ import { mayAct, ROLES, type Role } from '../../../core/lib/role.ts';
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import type { Store } from '../../../io/store/store.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { rendered } from '../../api/answer.ts';
@@ -116,6 +117,7 @@ const asHost = (node: Member) => (target: string, method: string) => node.asHost
 const OPEN: Walk = { 200: ['POST /admin/session', 'GET /admin/openapi.json'] };
 
 test('before the first operator, only the login and the API description need no credentials', async () => {
+  allowWarnings('login failed');
   const proxied = { 'X-Forwarded-For': '192.0.2.7' };
   for (const headers of [{}, proxied, { Origin: a.url }]) {
     assert.equal(await walk(a, () => headers), allBut(401, OPEN), JSON.stringify(headers));
@@ -150,6 +152,7 @@ test('a node that is still joining needs credentials too, and accepts those of i
 });
 
 test("a new server's setup link creates one administrator, once", async () => {
+  allowWarnings('login failed');
   const secret = a.first.open(Date.now());
   const origin = { Origin: a.url };
   const login = (first: string): Promise<Reply> => {
@@ -165,6 +168,7 @@ test("a new server's setup link creates one administrator, once", async () => {
 });
 
 test('each route allows only its role and higher ones', async () => {
+  allowWarnings('access denied');
   for (const role of ROLES) tokens.set(role, await create(`the ${role}`, role));
   for (const { method, path, minRole } of ROUTES) {
     // No object has this name, so nothing is changed.
@@ -369,6 +373,7 @@ test('a denial and a login record the user agent', async () => {
 });
 
 test('while the database is unavailable, only the CA key is accepted', async () => {
+  allowWarnings('request processing failed');
   const token = tokens.get('administrator')!;
   const { cookie } = await send(b, 'POST', '/admin/session', {}, { token });
   const view = b.engine.operator();

@@ -10,6 +10,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toPem } from '../../../io/pki/pem.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { Context } from '../../cli/command.ts';
 import { adminConfig, type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { configText } from '../../testing/installation.ts';
@@ -80,6 +81,7 @@ test('errors are reported before the server is contacted, or come with a fix', a
 });
 
 test('an operator is created, works remotely with a token, and is disabled', async () => {
+  allowWarnings('access denied', 'login failed');
   const { code, out, err } = await akamu('operator', 'create', 'jane', '--role', 'administrator');
   assert.equal(
     [code, err],
@@ -167,6 +169,7 @@ test('no generated EAB key or key ID begins with a dash, as one in 64 random one
 });
 
 test('a missing permission is reported before the confirmation prompt', async () => {
+  allowWarnings('access denied');
   const { out } = await akamu('operator', 'create', 'eve', '--role', 'auditor');
   const env = { AKAMU_SERVER: member.url, AKAMU_TOKEN: out };
   const prompt = (question: string): Promise<string> => Promise.reject(new Error(question));

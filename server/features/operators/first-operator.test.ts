@@ -10,6 +10,7 @@ import { done } from '../../../core/runtime/result.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { unsyncedAfter } from '../../../io/testing/unsynced.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { parseConfig } from '../../config/testing/settings.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { Member } from '../../testing/member.ts';
@@ -38,6 +39,7 @@ async function welcome(member: Member, text: string, isTerminal = true): Promise
 }
 
 test('the link is shown only on a terminal, on a node that has the data, until an operator exists', async () => {
+  allowWarnings('login failed');
   const member = await Member.start({ directory, name: 'a' });
   try {
     const printed = await welcome(member, '');

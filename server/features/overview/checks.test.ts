@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { type DiskReading, diskReading } from '../../../core/features/acme/orders/disk-reserve.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
 import { StoreError } from '../../../io/store/store.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { codesOf, runChecks } from '../../testing/checks.ts';
 import { withMembers } from '../../testing/members.ts';
 import { NODE_CHECKS } from './checks.ts';
@@ -13,6 +14,7 @@ const config = { database: { url: 'postgres://db.test/akamu' } };
 
 test('a failed database is an error until it recovers, and the root is still served', () =>
   withMembers(async (start) => {
+    allowWarnings('request processing failed');
     const member = await start('a');
     const { engine } = member;
     const get = (target: string) =>
@@ -59,6 +61,7 @@ test('a disk is reported while it is low, and if it cannot be measured', async (
 
 test('a clock jump is reported until it is corrected', () =>
   withMembers(async (start) => {
+    allowWarnings('the clock jumped');
     const member = await start('a');
     const { engine } = member;
     const codes = async () => {

@@ -5,6 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Role } from '../../../core/lib/role.ts';
 import { NO_EXPIRY_MS } from '../../../io/pki/x509/certificate.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { programVersion } from '../../cli/version.ts';
@@ -32,6 +33,7 @@ async function operatorOf(member: Member, role: Role, cas?: readonly string[]): 
 
 test('a single node shows its status and its CA, and a limited operator sees only theirs', () =>
   withMembers(async (start) => {
+    allowWarnings('access denied');
     const member = await start('a');
     const akamu = await operatorOf(member, 'auditor');
     const client = new AcmeClient();

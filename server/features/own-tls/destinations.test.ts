@@ -3,11 +3,14 @@
 import { test } from 'uvu';
 import { PeerClient } from '../../../io/peer/https-client.ts';
 import { SILENT_LOG } from '../../../io/testing/logs.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { PositionedLine } from '../audit/feed.ts';
 import { Syslog } from '../audit/syslog.ts';
 import { IssuerKeys } from '../enrollment/issuer-keys.ts';
 import type { TokenConfig } from '../enrollment/settings.ts';
 import { testDestination } from './testing/destinations.ts';
+
+allowWarnings('cannot send the audit log to syslog');
 
 const REQUEST = { path: '/', headers: {}, body: new Uint8Array(), timeoutMs: 60_000, maxBytes: 9 };
 

@@ -13,6 +13,7 @@ import { OperatorError } from '../../../io/operator-error.ts';
 import type { CaKeyType } from '../../../io/pki/x509/keys.ts';
 import { SILENT_LOG, textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { CertificateAuthority } from '../../ca/ca.ts';
 import { openCa } from '../../ca/testing/open-ca.ts';
 import type { Config } from '../../config/config.ts';
@@ -136,6 +137,7 @@ test('a certificate from an ML-DSA CA is served', async () => {
 });
 
 test('renewed files are served, and a half-finished renewal is ignored until it is complete', async () => {
+  allowWarnings('cannot renew the server certificate');
   const [first, second] = [identity(-1), identity()];
   put(first);
   const { tls, lines } = kept(WITH_FILES);
@@ -168,6 +170,11 @@ test('[tls] protocols still applies after a renewal', async () => {
 });
 
 test('a certificate that clients will reject is reported at startup, with its file', () => {
+  allowWarnings(
+    'the server certificate does not match',
+    'the server certificate has expired',
+    'the server certificate is not valid yet',
+  );
   put(identity(-60, 'https://other.test'));
   const { tls, lines } = kept(WITH_FILES);
   assert.is(lines.length, 2);

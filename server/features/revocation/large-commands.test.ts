@@ -23,6 +23,7 @@ import {
   type Step,
 } from '../../../io/testing/parts.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { MAX_ITEMS } from '../../api/find.ts';
 import { AT_ONCE } from '../../cli/admin-client.ts';
 import type { OperatorSide } from '../../node/engine.ts';
@@ -87,6 +88,7 @@ async function listed(...filters: string[]): Promise<readonly string[]> {
 }
 
 test('an import and an export of an archive', async () => {
+  allowWarnings('injected failure');
   const serials = numberedIds(20 + BATCH_ITEMS + 1, '0a');
   const line = {
     pem: null,

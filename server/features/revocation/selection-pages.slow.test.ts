@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { RECALL_PAGE } from '../../../core/features/revocation/recall.ts';
 import { assertSameList, numberedIds } from '../../../io/testing/parts.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { UI } from '../../console/paths.ts';
 import { type Chromium, suiteInChromium } from '../../console/testing/chromium.ts';
@@ -140,6 +141,7 @@ suiteInChromium('an incident in the console', (test, start) => {
 
   test('an auditor is offered neither, and is refused a preview and its requests', () =>
     withIncident(start, async (visit, other) => {
+      allowWarnings('imports-uncovered', 'access denied');
       await preview(visit, 'revoke', '*.dmz.test');
       await akamuAt(visit.node, ['operator', 'role', 'jane', '--role', 'auditor']);
       await visit.pressOn('[data-batch]');

@@ -1,6 +1,7 @@
 // The console's previews: where they are offered, what they select, and that they agree with the commands.
 
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { FaultyProvider } from '../../../tools/rig/faulty-provider.ts';
 import { UI } from '../../console/paths.ts';
 import { fixSuite, singleNode } from '../../testing/fixes.ts';
@@ -103,6 +104,7 @@ test('a preview has the selection and the warnings of the command', async () => 
 });
 
 test("a certificate's page leads to those with its key, for key compromise", async () => {
+  allowWarnings('access denied');
   const node = await (await singleNode()).start();
   const serial = await create(node, 'web.test');
   await create(node, 'mail.test');

@@ -22,6 +22,7 @@ import {
   withSteps,
 } from '../../../io/testing/parts.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { loadIdentity } from '../identity.ts';
 import { scanRecords } from '../scan-records.ts';
@@ -66,6 +67,7 @@ async function scannedIds(store: Parameters<typeof scanRecords>[0]): Promise<str
 }
 
 test('an append of several chunks is all or nothing', async () => {
+  allowWarnings('injected failure');
   for (const bytes of countsAround(CHUNK_BYTES)) {
     // A chunk ends inside a character.
     const text = 'é'.repeat(bytes / 2 - 1).padStart(bytes - Math.floor(bytes / 2 - 1), 'x');
@@ -83,6 +85,7 @@ test('an append of several chunks is all or nothing', async () => {
 });
 
 test('a replacement of several batches is all or nothing', async () => {
+  allowWarnings('injected failure');
   // The header counts as a line.
   for (const lines of countsAround(LINES_AT_ONCE)) {
     const ids = numberedIds(lines - 1);
@@ -181,6 +184,7 @@ test('a scan of several pages yields each record once, or fails', async () => {
 });
 
 test('a journal that is filled from the database is complete only with its last page', async () => {
+  allowWarnings('cannot write its journal', 'the journal is closed');
   const ids = numberedIds(SCAN.records + 1);
   const records = await storeWith(ids);
   const fill = async (step: Step) => {

@@ -8,6 +8,7 @@ import { SCHEMA } from '../../../core/modules.ts';
 import { MemoryStore, memoryDisk } from '../../../io/store/memory.ts';
 import type { Batch, Query } from '../../../io/store/store.ts';
 import { withFakeTimers } from '../../../io/testing/fake-timers.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { hasReached, STAMP, type Stamp, versionOf } from './lines.ts';
 import { expectJournal, type Recorder, readStamp, StampedStore } from './stamped-store.ts';
 
@@ -213,6 +214,7 @@ test('a read sees exactly the commits that were requested before it', async () =
 });
 
 test('a withdrawal that the database rejects is not journaled', async () => {
+  allowWarnings('it was replaced by an older copy', 'disk full');
   const { store, recorder, database } = await open();
   database.failNextCommit('disk full');
   assert.match(await OPERATIONS.withdrawal(store, 1).then(() => 'resolved', String), 'disk full');

@@ -12,12 +12,15 @@ import { throwSystemError, withStub } from '../../../io/testing/builtin-stub.ts'
 import { type FakeTimers, withFakeTimers } from '../../../io/testing/fake-timers.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { Header } from './lines.ts';
 import { readHeader, readJournal } from './reader.ts';
 import type { Contents } from './sources.ts';
 import { blockedKey, HEADER, idsIn, idsOf, journalText, stamp } from './testing/samples.ts';
 import { ScriptedDisk } from './testing/scripted-disk.ts';
 import { JournalWriter, SCAN, type WriterOptions } from './writer.ts';
+
+allowWarnings('ENOSPC', 'another program has changed', 'cannot write its journal');
 
 type Setup = Partial<WriterOptions> & { header?: Partial<Header>; contents?: Contents };
 

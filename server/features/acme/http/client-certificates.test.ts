@@ -17,6 +17,7 @@ import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
 import { OID } from '../../../../io/pki/x509/oids.ts';
 import { textLog } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import type { OpenedCa } from '../../../ca/ca.ts';
 import { openCa } from '../../../ca/testing/open-ca.ts';
 import { createServer } from '../../../http/server.ts';
@@ -161,6 +162,7 @@ test('if our CA is a root, the other CAs that it has signed are not trusted', ()
 });
 
 test('CAs from files are trusted, including after the files change', () => {
+  allowWarnings('client certificate rejected', 'cannot read the client CA certificates');
   const file = join(directory, 'clients.pem');
   writeFileSync(file, others.rootPem!);
   return withListener(`ca_files = ["${file}"]`, async (attempt, tls, lines) => {

@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import { drain, listen } from '../../../../io/http/listen.ts';
 import { textLog } from '../../../../io/testing/logs.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { createServer, HTTP_LIMITS, send } from '../../../http/server.ts';
 import type { RequestHandler } from '../../../node/engine.ts';
 import { edge } from './edge.ts';
@@ -55,6 +56,7 @@ test('a chunked body beyond the cap is refused once, and its connection closed',
 });
 
 test('a listener that throws fails and logs one request, and the next is served', async () => {
+  allowWarnings('request failed with an internal error');
   const lines: string[] = [];
   const log = textLog((line) => lines.push(line));
   const server = createServer(({ url }, reply) => {

@@ -8,9 +8,13 @@ import type {
   ValidationResult,
 } from '../../../../core/features/acme/contract/validation.ts';
 import type { CaaProperty } from '../../../../io/dns/response.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { caaRefusal } from './caa.ts';
 import type { ValidationLimits } from './limits.ts';
 import { ChallengeWorld, expectFailure, SHORT } from './testing/challenge-world.ts';
+
+// The validator starts the CAA lookup early, and awaits its failure later.
+allowWarnings('TOLERATED features/acme/validate/validator.ts');
 
 const world = new ChallengeWorld();
 const ACCOUNT = 'https://ca.test/acme/account/1';

@@ -8,6 +8,7 @@ import type {
   ValidationResult,
 } from '../../../../core/features/acme/contract/validation.ts';
 import { DnsServer } from '../../../../io/dns/testing/dns-server.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { accountLabel } from './dns-account-01.ts';
 import {
   ChallengeWorld,
@@ -163,6 +164,7 @@ test('a record that appears late is found by the next attempt: nothing is cached
 });
 
 test("the partner's digest proves a wildcard, but issuewild still denies it", async () => {
+  allowWarnings('TOLERATED features/acme/validate/validator.ts');
   const partnerKeyAuthorization = 'other-token.thumbprint';
   const digest = createHash('sha256').update(partnerKeyAuthorization).digest('base64url');
   for (const name of ['pair.test', 'tame.test'])

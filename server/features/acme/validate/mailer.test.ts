@@ -9,12 +9,15 @@ import { createSecureContext } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
 import { FILE_CA, serversOf } from '../../own-tls/testing/identities.ts';
 import { Listener, NOTHING, overTls, smtp, smtps } from '../../own-tls/testing/listener.ts';
 import { type MailError, sendMail } from './mailer.ts';
 import { makeChallengeCertificate } from './testing/certificate.ts';
 import { MailServer } from './testing/mail-server.ts';
+
+allowWarnings('NodemailerWarning');
 
 const MAIL = { from: 'ca@a.test', to: 'ops@a.test', subject: 'x', text: 'x' };
 const SELF_SIGNED = makeChallengeCertificate({ names: [{ type: 'dns', value: 'mail.test' }] });

@@ -7,6 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { CHAIN_LABEL } from '../../../../core/features/ca/files.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { ApiClient, Coverage } from '../../../api/testing/api-client.ts';
 import type { AuthorityConfig } from '../../../ca/config.ts';
 import { signChainRecord } from '../../../ca/history/chain-record.ts';
@@ -104,6 +105,7 @@ test('a file that does not belong to the CA is refused, and nothing is stored', 
 });
 
 test('hundreds of stored files hide neither a new key nor a revocation', () => {
+  allowWarnings('intermediate revoked');
   return withNode(async ({ node, akamuCa }) => {
     // Through the core, which does not parse files.
     const { command } = node.engine.operator() as OperatorSide;
@@ -134,6 +136,7 @@ test('stored junk is not mistaken for the copy of the first key', () => {
 });
 
 test('a root CRL holds 4,000 entries, and a full one does not block a renewal', () => {
+  allowWarnings('intermediate revoked');
   return withNode(async ({ config, akamuCa }) => {
     growRootCrl(config, 4000);
     const revoked = await akamuCa('root-list', '--revoke', '1234');

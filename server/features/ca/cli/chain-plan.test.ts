@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import { contextTag, encode, sequence } from '../../../../io/pki/der.ts';
 import { extension } from '../../../../io/pki/x509/extensions.ts';
 import type { Issuer } from '../../../../io/pki/x509/issuer.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { certify, crlFile, day, pemOf, type TestCa } from '../../../ca/testing/pki.ts';
 import { type Host, withHost } from '../testing/host.ts';
 
@@ -60,6 +61,7 @@ for (const state of ['running', 'stopped']) {
 
 test('a CRL that breaks certificates needs --yes with a chain, but not on its own', () =>
   withHost(async (host) => {
+    allowWarnings('this CA was created with', 'ca-revoked', 'intermediate revoked');
     const root = certify('Root');
     const issuing = certify('CA', { by: root });
     await startCa(host, issuing, root);

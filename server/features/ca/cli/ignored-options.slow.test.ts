@@ -4,6 +4,7 @@ import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { ignoredOptions } from '../../../cli/testing/command.ts';
 import { type OldRoot, OWN_SERIAL, withOldRoot } from '../testing/old-root.ts';
@@ -67,6 +68,7 @@ test('a CA that is its own root needs no root key', () =>
 
 test('ca sign and ca root-list warn of an option that depends on another', () =>
   withOldRoot(async (old) => {
+    allowWarnings('this CA was created with', 'ca-revoked', 'intermediate revoked');
     await old.start();
     old.pki.run(
       ...'req -new -newkey ed25519 -nodes -subj /CN=sub -keyout sub.key -out sub.csr'.split(' '),

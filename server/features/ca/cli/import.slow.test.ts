@@ -19,6 +19,7 @@ import { OID } from '../../../../io/pki/x509/oids.ts';
 import { openSqlite } from '../../../../io/store/sql/sqlite.ts';
 import { withFailingRename } from '../../../../io/testing/failing-rename.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { type CertifyOptions, OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import type { CertificateAuthority } from '../../../ca/ca.ts';
@@ -224,6 +225,7 @@ test('a self-signed issuing CA is renewed with its own key', async () => {
 });
 
 test("a renewal marks easy-rsa's basicConstraints as critical", async () => {
+  allowWarnings('this CA was created with', 'ca: the certificate of');
   const host = new Host('lenient');
   host.root = host.pki.certify('own', { days: 60, extensions: ['basicConstraints=CA:TRUE'] });
   host.use('own');
@@ -344,6 +346,7 @@ test('a key that was replaced is not moved to a token, whether or not the server
 });
 
 test('a revoked key is not requested, imported or renewed, even while the server is down', async () => {
+  allowWarnings('ca-revoked', 'intermediate revoked');
   const host = Host.under('revoked', {});
   await host.start();
   await host.request('', {});
@@ -403,6 +406,7 @@ test('a new root serves clients of either root, before and after the switch', as
 });
 
 test('a key that both roots certified outlives the retirement of the old one', async () => {
+  allowWarnings('intermediate revoked');
   const host = Host.under('retired', PATH_LENGTH_1);
   await host.start();
   // The new root starts a second after the old one.

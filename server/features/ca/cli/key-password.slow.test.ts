@@ -5,6 +5,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { loadKeyFile } from '../../../../io/pki/signer/key-file.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { type OldRoot, withOldRoot } from '../testing/old-root.ts';
 
@@ -77,6 +78,7 @@ test('the keys of ca import and ca new-root have options of their own', () =>
 
 test("a key in next_key_files gets the node's password from ca encrypt", () =>
   withOldRoot(async (old) => {
+    allowWarnings('this CA was created with', 'cannot open a key');
     setNodePassword(old);
     await old.run('ca encrypt');
     old.pki.certify('next');

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import type { OpenedCa } from '../../../ca/ca.ts';
 import { openCa } from '../../../ca/testing/open-ca.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
@@ -62,6 +63,7 @@ test("a renewed root replaces the old one, not another CA's", async () => {
 });
 
 test('an issuing certificate is revoked by serial prefix, and an unknown one is reported', async () => {
+  allowWarnings('ca-revoked', 'intermediate revoked');
   const member = await Member.start({ directory: at('running'), name: 'a' });
   const files = join(at('running'), 'ca');
   writeFileSync(

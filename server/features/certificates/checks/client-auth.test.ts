@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { holderDer } from '../../../../core/testing/holder-der.ts';
 import { OID } from '../../../../io/pki/x509/oids.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import type { CheckContext, Finding } from '../../../health/check.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { fixSuite, singleNode } from '../../../testing/fixes.ts';
@@ -23,6 +24,7 @@ const test = fixSuite();
 const BOTH = [OID.serverAuth, OID.clientAuth];
 
 test('only the setting adds clientAuth for hosts, and its absence is an error while that matters', async () => {
+  allowWarnings('client-auth-open');
   const node = await withEst(await singleNode('[server]'));
   node.validator = standInValidator();
   const client = new AcmeClient();

@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import * as assert from 'uvu/assert';
 import { OID } from '../../../../io/pki/x509/oids.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { SigningKey } from '../../../../tools/rig/signing-key.ts';
 import { ApiClient, Coverage } from '../../../api/testing/api-client.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
@@ -84,6 +85,7 @@ require_profile = false`);
 });
 
 test("the same holds for a peer's host, which only the cluster knows", async () => {
+  allowWarnings('issuance failed', 'shared settings differ between nodes');
   const { node, desk } = await start();
   const body = { names: ['node2.test'] };
   await desk.ok(...create(body));

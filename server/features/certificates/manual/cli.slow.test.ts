@@ -9,6 +9,7 @@ import { DAY_MS } from '../../../../core/lib/time.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { ApiClient, Coverage, type Loose } from '../../../api/testing/api-client.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
@@ -32,6 +33,7 @@ function akamu(node: Member, token: string, ...args: readonly string[]) {
 
 test('a signed CSR is replicated, audited, logged, watched for expiry and revocable', () =>
   withMembers(async (start, _, directory) => {
+    allowWarnings('access denied', 'issuance failed');
     const a = await start('a', { gossip: {}, logFounder: 'a' });
     const b = await start('b', { gossip: { peers: [a.url] }, logFounder: 'a' });
     const key = generateCaKey('ec:P-256', () => new Uint8Array());

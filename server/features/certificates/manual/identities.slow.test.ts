@@ -9,11 +9,14 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { ApiClient, Coverage } from '../../../api/testing/api-client.ts';
 import { succeeds } from '../../../ca/testing/openssl.ts';
 import { ignoredOptions, runCommand } from '../../../cli/testing/command.ts';
 import { withMembers } from '../../../testing/members.ts';
+
+allowWarnings('issuance failed');
 
 const test = skipIf(suite(), NO_OPENSSL);
 

@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { type OddCsr, oddCsr } from '../../../../io/pki/x509/testing/odd-csr.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { ApiClient, Coverage } from '../../../api/testing/api-client.ts';
 import { withMembers } from '../../../testing/members.ts';
 
@@ -79,6 +80,7 @@ async function check(
 
 test('an odd CSR is signed with every difference reported, or refused with its real cause', () =>
   withMembers(async (start) => {
+    allowWarnings('issuance failed');
     const node = await start('a');
     const anonymous = new ApiClient(node.url, new Coverage());
     const first = node.first.open(Date.now());

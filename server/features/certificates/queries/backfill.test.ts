@@ -3,6 +3,7 @@
 import * as assert from 'uvu/assert';
 import { holderDer } from '../../../../core/testing/holder-der.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { found } from '../../../api/search.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
 import { Backfill } from './backfill.ts';
@@ -15,6 +16,8 @@ import {
   NOW,
   onEachDatabase,
 } from './testing/databases.ts';
+
+allowWarnings('Error: full');
 
 const GROUPS = "term LIKE '%group:%'";
 const HOLDERS =

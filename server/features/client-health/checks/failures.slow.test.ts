@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
@@ -44,6 +45,7 @@ test('a node whose validations fail compares itself with its peer, and stays rea
   }));
 
 test('a single node and a cluster node report orders that they cannot sign', async () => {
+  allowWarnings('issuance failed');
   for (const gossip of [undefined, {}]) {
     await withMembers(async (start) => {
       const member = await start('a', { gossip });
@@ -81,6 +83,7 @@ test('the public listener counts its responses', () =>
 
 test('a strict node says that it cannot serve until a second node joins', () =>
   withMembers(async (start) => {
+    allowWarnings('cannot replicate an intermediate certificate', 'returning 503');
     const a = await start('a', { gossip: { durability: 'strict' } });
     const isReported = async () => {
       await a.health.refresh();

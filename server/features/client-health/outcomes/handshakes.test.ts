@@ -6,6 +6,7 @@ import { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member, MemberOptions } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
@@ -62,6 +63,7 @@ function afterRestart(
 }
 
 test('health checks and scans raise nothing, but clients that stop at the handshake do', () => {
+  allowWarnings('header from an untrusted address', 'client certificate rejected');
   const settings = `${UNSAMPLED}
     [tls]\nprotocols = ["TLSv1.3"]\n[tls.client_auth]\nrequired = true`;
   return afterRestart({ settings, servesTls: true }, async (attempt, member) => {

@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { connectSqlite } from '../../../../io/store/sql/sqlite-driver.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import type { Context } from '../../../cli/command.ts';
 import { requireConfig } from '../../../cli/server-command.ts';
 import { enter } from '../../../cli/testing/node-directory.ts';
@@ -41,6 +42,7 @@ test('a service that has run gets both settings, and any other node neither', as
 });
 
 test('a node whose database is missing, new or unreadable is not marked', async () => {
+  allowWarnings('no such table');
   assert.equal(await added(''), [LISTEN]);
   assert.equal(await added('', EMPTY), [LISTEN]);
   assert.equal(await added('', 'CREATE TABLE other (a)'), [LISTEN]);

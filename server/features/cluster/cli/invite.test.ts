@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { useCheapPassphrases } from '../../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
 import { type CommandRun, ignoredOptions, runCommand } from '../../../cli/testing/command.ts';
@@ -157,6 +158,7 @@ test('an invitation carries neither the name of the node, nor a mark that 0.9 wo
 });
 
 test('the new node has the settings and files of the first, but no root key', async () => {
+  allowWarnings('no server is listening');
   newHost();
   const { code, err } = await joinWith(passphrase, '--address', '10.0.0.2');
   assert.is(code, 0, err);

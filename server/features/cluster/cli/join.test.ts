@@ -10,6 +10,7 @@ import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { answerJoinRequest } from '../../../../io/peer/channel/join-config.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
@@ -173,6 +174,7 @@ test('an existing configuration is kept unless --force is given', async ({ membe
 });
 
 test('a machine with the key of another CA is told so', async ({ member, directory }) => {
+  allowWarnings('peer handshake failed authentication');
   const other = join(directory, 'other');
   await (await Member.start({ directory: other, name: 'b' })).close();
   copyCa(other);

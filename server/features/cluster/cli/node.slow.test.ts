@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
@@ -37,6 +38,7 @@ test('a node that was never started has no identity, and the fix is named', asyn
 });
 
 test('an invited node whose peer is lost serves once it is told to stop waiting', async () => {
+  allowWarnings("stopped waiting for the cluster's data");
   const lost = `http://127.0.0.1:${await freeStablePort()}`;
   await (await Member.start({ directory, name: 'first' })).close();
   const gossip = { peers: [lost], existingCluster: true };

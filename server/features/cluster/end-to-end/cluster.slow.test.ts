@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { freeStablePort, freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import type { Driver } from '../../../driver.ts';
@@ -210,6 +211,7 @@ test('a new node that reaches no peer is not ready', async () => {
 });
 
 test('a node that fails at runtime restarts and syncs again', async () => {
+  allowWarnings('request processing failed');
   await withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });

@@ -5,6 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DUPLICATE_REASON } from '../../../../core/gossip/members/duplicates.ts';
 import { copySqlite } from '../../../../io/store/sql/sqlite-backup.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { withMembers } from '../../../testing/members.ts';
 
@@ -26,6 +27,7 @@ test('a clone does not start while the original is running, and replaces it afte
 
 test('the old host of a moved node stops, and serves again once it is the only one', () =>
   withMembers(async (start, _, directory) => {
+    allowWarnings('another node has the same node ID');
     const peer = await start('peer', { gossip: {} });
     const gossip = { peers: [peer.url] };
     const first = await start('old', { gossip });
@@ -47,6 +49,7 @@ test('the old host of a moved node stops, and serves again once it is the only o
 
 test('the old host stops when the new one calls it, even without a peer', () =>
   withMembers(async (start, _, directory) => {
+    allowWarnings('another node has the same node ID', 'verify_and_open response failed');
     const first = await start('old', { gossip: {} });
     await copySqlite(join(directory, 'old.db'), join(directory, 'new.db'));
     await first.close();

@@ -7,6 +7,7 @@ import { REFUSALS } from '../../../../core/channel/refusal.ts';
 import { NODE_ID_HEADER } from '../../../../io/peer/channel/channel.ts';
 import { PeerClient } from '../../../../io/peer/https-client.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../../../io/peer/paths.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import type { Driver } from '../../../driver.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
@@ -60,6 +61,7 @@ test('writes between rounds are pushed by fast call, or sealed if there is no ke
 });
 
 test('a removed member has its fast calls refused', async () => {
+  allowWarnings('message cannot be decrypted');
   await withMembers(async (start) => {
     const [a, b] = await pair(start);
     const client = new PeerClient();
@@ -82,6 +84,7 @@ test('a removed member has its fast calls refused', async () => {
 });
 
 test('a recovered node causes no badNonce once its peer has reconnected', async () => {
+  allowWarnings('request processing failed');
   await withMembers(async (start) => {
     const [a, b] = await pair(start);
     const client = new AcmeClient();

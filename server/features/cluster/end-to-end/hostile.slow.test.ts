@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import { NODE_ID_HEADER, SEALED_TYPE } from '../../../../io/peer/channel/channel.ts';
 import { GOSSIP_PATHS } from '../../../../io/peer/paths.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
@@ -70,6 +71,7 @@ function lastSync(): Tap['passed'][number] {
 }
 
 test('a body declared too large is rejected before it arrives', async () => {
+  allowWarnings('message is too large');
   const length = String(GOSSIP_PATHS.sync.maxBytes + 1);
   const headers = { ...sealed(caller.node), 'Content-Length': length };
   const reply = await new Promise<Reply>((resolve, reject) => {
@@ -85,6 +87,7 @@ test('a body declared too large is rejected before it arrives', async () => {
 });
 
 test('a body that turns out to be too large is rejected mid-stream', async () => {
+  allowWarnings('message is too large');
   const headers = { 'Content-Type': GOSSIP_PATHS.identity.type, 'Transfer-Encoding': 'chunked' };
   const status = await new Promise<number>((resolve, reject) => {
     const path = GOSSIP_PATHS.identity.path;
@@ -100,6 +103,7 @@ test('a body that turns out to be too large is rejected mid-stream', async () =>
 });
 
 test('another media type is refused', async () => {
+  allowWarnings('message has the wrong Content-Type');
   const headers = { 'Content-Type': 'application/json', [NODE_ID_HEADER]: caller.node };
   const { status, text } = await send('POST', GOSSIP_PATHS.sync.path, headers, '{}');
   assert.is(status, 415);
@@ -112,6 +116,7 @@ test('another method is refused', async () => {
 });
 
 test('a message without a node id is refused', async () => {
+  allowWarnings('header is missing or malformed');
   const headers = { 'Content-Type': SEALED_TYPE };
   assert.is((await send('POST', GOSSIP_PATHS.sync.path, headers, 'x')).status, 400);
 });
@@ -124,6 +129,7 @@ test('a message from an unknown node is rejected', async () => {
 });
 
 test('garbage that claims to be from a member is rejected', async () => {
+  allowWarnings('message signature does not match its sender');
   for (const length of [0, 1, 100, 100_000]) {
     const body = new Uint8Array(length).fill(0x30);
     const { status } = await send('POST', GOSSIP_PATHS.sync.path, sealed(caller.node), body);
@@ -132,6 +138,7 @@ test('garbage that claims to be from a member is rejected', async () => {
 });
 
 test('a message modified at any position is rejected', async () => {
+  allowWarnings('message signature does not match its sender');
   const { body } = lastSync();
   for (let at = 0; at < body.length; at += Math.ceil(body.length / 40)) {
     const changed = Buffer.from(body);
@@ -142,12 +149,14 @@ test('a message modified at any position is rejected', async () => {
 });
 
 test('a replayed message is rejected', async () => {
+  allowWarnings('duplicate message');
   const { body } = lastSync();
   const { status } = await send('POST', GOSSIP_PATHS.sync.path, sealed(caller.node), body);
   assert.is(status, 425);
 });
 
 test('garbage in place of an introduction is refused', async () => {
+  allowWarnings('peer handshake failed authentication');
   const headers = { 'Content-Type': GOSSIP_PATHS.identity.type };
   for (const body of ['', '{}', '[]', 'null', '{"node":1}', '\u0000', '"'.repeat(100)]) {
     assert.is((await send('POST', GOSSIP_PATHS.identity.path, headers, body)).status, 404, body);
@@ -155,6 +164,7 @@ test('garbage in place of an introduction is refused', async () => {
 });
 
 test('garbage in place of a request is refused', async () => {
+  allowWarnings('message cannot be decrypted');
   const headers = { 'Content-Type': GOSSIP_PATHS.fast.type, [NODE_ID_HEADER]: caller.node };
   for (const body of ['', 'x', 'x'.repeat(10_000)]) {
     const { status } = await send('POST', GOSSIP_PATHS.fast.path, headers, body);
@@ -163,6 +173,7 @@ test('garbage in place of a request is refused', async () => {
 });
 
 test('a replayed client request is rejected', async () => {
+  allowWarnings('duplicate message');
   const { path } = GOSSIP_PATHS.fast;
   const client = new AcmeClient();
   await client.register(caller);

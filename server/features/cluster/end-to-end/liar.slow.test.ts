@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import type { Json } from '../../../../core/lib/json.ts';
 import { EMPTY_PAGE, EMPTY_REQUEST } from '../../../../core/testing/empty-page.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings, NODE_STOPS } from '../../../../io/testing/warnings.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Liar } from '../../../testing/byzantine.ts';
@@ -72,6 +73,7 @@ async function blamesFor(records: Parameters<typeof deliver>[0]): Promise<void> 
 }
 
 test('unreadable records are rejected, and the sender is logged', async () => {
+  allowWarnings('peer sent an invalid record', ...NODE_STOPS);
   const made = { at: EARLY, value: {} };
   await blamesFor([['authorization', 'a', {}]]);
   await blamesFor([['authorization', 'a', { made, status: 'pending', 'http-01': 'processing' }]]);
@@ -81,6 +83,7 @@ test('unreadable records are rejected, and the sender is logged', async () => {
 });
 
 test('a descriptor that its node did not sign is rejected, whichever peer relays it', async () => {
+  allowWarnings('peer sent an invalid record');
   const last = (value: Json): Json => ({ version: MAX, at: LATE, value });
   const { node } = witness;
   const forged = { node, url: 'http://127.0.0.1:1', kem: 'AA', certificate: 'AA', madeMs: 0 };

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
@@ -16,6 +17,12 @@ function refusals(member: Member): readonly string[] {
 }
 
 test('a peer that has only a retired key reconnects, if both nodes know each other', async () => {
+  allowWarnings(
+    'audit log forked after a restore',
+    'message cannot be decrypted',
+    'the database has lost',
+    'verify_and_open response failed',
+  );
   await withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });

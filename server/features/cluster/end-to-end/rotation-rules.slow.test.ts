@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { EMPTY_REQUEST } from '../../../../core/testing/empty-page.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Liar } from '../../../testing/byzantine.ts';
@@ -104,6 +105,7 @@ test('a member that called recently and has seen nothing blocks a rotation', asy
 });
 
 test('a message sealed to the previous key is answered', async () => {
+  allowWarnings('message cannot be decrypted');
   await withMembers(async (start, atEnd, directory) => {
     const a = await start('a', { gossip: {} });
     const deaf = new Liar(directory);

@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { createDatabase, DATABASE_KINDS, missingFor } from '../../../../tools/rig/databases.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
@@ -106,6 +107,12 @@ test('the first node is marked once another has joined, and survives the loss of
 });
 
 test("marking neither applies nor hides the operator's edits", async () => {
+  allowWarnings(
+    'no server is listening',
+    'shared settings differ between nodes',
+    'node permanently removed',
+    'setting changed',
+  );
   const first = await firstNode();
   first.edit((text) => `${text}fan_out = 2\n`);
   reload(first);
@@ -126,6 +133,12 @@ test("marking neither applies nor hides the operator's edits", async () => {
 });
 
 test('the list follows a peer that is moved, replaced and removed, and the mark stays', async () => {
+  allowWarnings(
+    "stopped waiting for the cluster's data",
+    'X-Akamu-Node-Id header rejected by peer',
+    'message cannot be decrypted',
+    'node permanently removed',
+  );
   const first = await firstNode();
   const second = await first.addPeer();
   const isHealthy = async () => (await first.run('cluster', 'status')).code === 0;
@@ -156,6 +169,7 @@ test('the list follows a peer that is moved, replaced and removed, and the mark 
 });
 
 test('after a refused start, a backup from before the join restores the node', async () => {
+  allowWarnings('cannot write its journal');
   const first = await firstNode();
   const [backup, passphrase] = [join(first.directory, 'backup'), join(first.directory, 'phrase')];
   writeFileSync(passphrase, 'a long enough passphrase', { mode: 0o600 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { processSampler } from '../../../../io/process-sampler.ts';
 import { textLog } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import { allowWarnings, PEER_DOWN } from '../../../../io/testing/warnings.ts';
+import { allowWarnings, NODE_STOPS } from '../../../../io/testing/warnings.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
@@ -140,7 +140,7 @@ ${gossip}\n`;
   }
 
   async stop(): Promise<void> {
-    allowWarnings(PEER_DOWN);
+    allowWarnings(...NODE_STOPS);
     await running.get(this)?.close();
     running.delete(this);
   }

@@ -7,6 +7,7 @@ import type { ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import type { JsonObject } from '../../../../core/lib/json.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { type Faults, FaultyProvider } from '../../../../tools/rig/faulty-provider.ts';
 import { fixSuite, singleNode, skipTime } from '../../../testing/fixes.ts';
 import type { FileNode } from '../../cluster/testing/file-node.ts';
@@ -444,6 +445,7 @@ test('a login counts against the rate limits', async () => {
 });
 
 test('operators see a person, who can return after a lost laptop but not after leaving', async () => {
+  allowWarnings('request failed', 'issuance failed');
   const node = await start();
   const serial = unpack(await logIn(node)).leaf.serialNumber.toLowerCase();
   const { account, enrollment, person, workload } = await json(node, 'cert', 'show', serial);

@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { encodeEntry } from '../../../../core/features/issuance-log/entry.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { type LogAuthority, readLogAuthority } from '../authority-certificate.ts';
 import type { IssuanceLog } from '../issuance-log.ts';
 import { ServedLog, testLog } from '../testing/served-log.ts';
@@ -12,6 +13,8 @@ import { auditLog, type VerifiedTile } from './audit.ts';
 import { LogError, type LogErrorKind } from './errors.ts';
 import { type AuditState, readAuditState, writeAuditState } from './saved-state.ts';
 import type { LogSource } from './source.ts';
+
+allowWarnings('LogError');
 
 const LOG = testLog();
 const AUTHORITY = anchorOf(LOG);

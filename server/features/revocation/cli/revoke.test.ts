@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { adminConfig, type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
@@ -256,6 +257,7 @@ test('a name that is also a hex number is not taken for a serial number', async 
 });
 
 test('a missed renewal is dismissed by revoking the expired certificate', async () => {
+  allowWarnings('the clock jumped');
   const realNow = Date.now;
   let days = 0;
   Date.now = () => realNow() + days * DAY_MS;
