@@ -65,11 +65,11 @@ export interface AdminHandler {
 const NAMES = Object.keys(GOSSIP_PATHS) as GossipPathName[];
 
 export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): AdminHandler {
-  const notices = new PeerLog(log);
+  const failures = new PeerLog(log, () => performance.now(), 'node');
   const endpoints = new Endpoints(
     views.gossip,
     views.server.unreadyReason,
-    notices,
+    new PeerLog(log),
     metrics,
     new Intake(),
   );
@@ -116,7 +116,7 @@ export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): Adm
       (response) => response && send(message, reply, rendered(response)),
       (error: unknown) => {
         const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
-        notices.log('error', 'request failed with an internal error', undefined, { path, reason });
+        failures.log('error', 'request failed with an internal error', undefined, { path, reason });
         send(message, reply, toResponse(FAILED));
       },
     );

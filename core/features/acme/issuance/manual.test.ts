@@ -97,6 +97,12 @@ test('the name policy applies, with the overrides for the account "manual"', () 
   assert.is(rig.logs.filter(({ event }) => event === 'issuance-denied').length, 6);
 });
 
+test("an operator's mistake is logged as a denial, and not as an error of the node", () => {
+  const rig = new Rig();
+  assert.is(issue(rig, { renews: 'ab'.repeat(16) }).status, 404);
+  assert.is(rig.logs.at(-1)!.event, 'issuance-denied');
+});
+
 test('a profile sets the validity and the key types, and a restricted one must name "manual"', () => {
   const profiles = new Map([
     ['year', YEAR],
