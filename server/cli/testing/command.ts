@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import { reportWarning } from '../../../io/testing/warnings.ts';
 import { COMMANDS, hostProof, previewCa } from '../../commands.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import type { Context } from '../command.ts';
@@ -51,6 +52,9 @@ export async function runCommand(
   };
   const code = await runCommandLine(args, fullContext, COMMANDS);
   assert.equal(await commandErrors(err), [], 'every command in a message must parse');
+  // A terminal wraps a warning onto indented lines.
+  for (const [warning] of err.matchAll(/\bwarning: .*(?:\n +.*)*/g))
+    reportWarning(warning.replace(/\s+/g, ' '));
   return { code, out, err };
 }
 
