@@ -20,9 +20,7 @@ const SCHEMA = await loadSchema(FEATURES);
 
 /** The tables of each page, by the name in their marker. */
 export const REFERENCE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  'docs/internals/reference/routes.md': {
-    routes: table(['Route', 'Minimum role', 'Description'], routeRows()),
-  },
+  'docs/internals/reference/admin.md': { routes: table(['Route', 'Description'], openRouteRows()) },
   'docs/reference/api.md': {
     errors: table(
       ['Code', 'Status', 'Meaning'],
@@ -57,14 +55,9 @@ export function withTables(page: string, tables: Readonly<Record<string, string>
   }, page);
 }
 
-function routeRows(): Row[] {
-  return ROUTES.toSorted((left, right) => left.path.localeCompare(right.path, 'en')).map(
-    ({ method, path, minRole, description }) => [
-      code(`${method} ${path}`),
-      minRole === 'nobody' ? 'none' : minRole,
-      description,
-    ],
-  );
+function openRouteRows(): Row[] {
+  const open = ROUTES.filter(({ minRole }) => minRole === 'nobody');
+  return open.map(({ method, path, description }) => [code(`${method} ${path}`), description]);
 }
 
 function metricRows(): Row[] {
