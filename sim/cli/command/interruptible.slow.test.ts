@@ -12,6 +12,8 @@ import { setupOf } from '../setup.ts';
 const FAILING =
   '--seed 1 --workload acme --focus 0 --nodes 2 --clients 1 --safety-secs 4 --liveness-secs 1 ' +
   '--delay-us 900000 --permanent-fault 0 --shrink';
+/** Ends a simulator that ignores its signal. It counts CPU time, which a busy machine does not stretch. */
+const WITH_CPU_LIMIT = ['-c', 'ulimit -t 120; exec "$0" "$@"'];
 const folder = tempDir();
 
 /** Runs the simulator, and sends it the signal at the first progress line that matches `at`. */
@@ -27,9 +29,9 @@ function interrupted(args: string, at: string, signal = 'SIGINT') {
     NODE_V8_COVERAGE: '',
   };
   const { status, stdout, stderr } = spawnSync(
-    process.execPath,
-    ['--import', hook, main, ...args.split(' ')],
-    { cwd: folder, encoding: 'utf8', env, timeout: 120_000, killSignal: 'SIGKILL' },
+    'sh',
+    [...WITH_CPU_LIMIT, process.execPath, '--import', hook, main, ...args.split(' ')],
+    { cwd: folder, encoding: 'utf8', env },
   );
   return { status, stdout, stderr, flat: stdout.replace(/[\s\\]+/g, ' ') };
 }

@@ -9,6 +9,8 @@ const POLL_MS = 5;
 
 if (parentPort !== null && workerData?.signal !== undefined) {
   const { signal } = workerData as ThreadData;
+  // A shrink has a time budget, which must not run out on a busy machine before the moment comes.
+  performance.now = () => process.threadCpuUsage().user / 1000;
   const post = parentPort.postMessage.bind(parentPort);
   const moment = new RegExp(process.env['INTERRUPT_AT']!);
   parentPort.postMessage = (message: ThreadMessage) => {
