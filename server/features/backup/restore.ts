@@ -175,7 +175,7 @@ function describeRisks(plan: RestorePlan): readonly Explained[] {
   if (newerCertificates > 0) {
     const count = pluralize(newerCertificates, 'unexpired certificate');
     risks.push(
-      `the backup is missing ${count}, which this node can then revoke only from a file${unless}`,
+      `the backup is missing ${count}, which this node can then revoke only from a file or by serial number${unless}`,
     );
   }
   if (loss !== undefined) {
