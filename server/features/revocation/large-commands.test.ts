@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { REVOKED_SERIAL } from '../../../core/features/acme/records/revoked-serial.ts';
-import { IMPORT_PAGE } from '../../../core/features/revocation/import.ts';
 import { VOUCH_PAGE } from '../../../core/features/revocation/index-lines.ts';
 import { RECALL_PAGE } from '../../../core/features/revocation/recall.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
@@ -145,13 +144,23 @@ test('an import keeps two batches in flight, but sends the last one alone', asyn
 });
 
 test('an import of index.txt', async () => {
-  const serials = numberedIds(IMPORT_PAGE + 1, '0b');
+  const serials = numberedIds(BATCH_ITEMS + 1, '0b');
   const lines = serials.map(
     (serial) => `R\t491231000000Z\t240101000000Z\t${serial}\tunknown\t/CN=a\n`,
   );
   const args = ['cert', 'import', fileWith('index.txt', lines.join('')), '--trust-index', 'main'];
   await withEachRefused(/^POST \/admin\/import\/index$/, args);
   await assertOnCrl(serials);
+});
+
+test('an index.txt that would fill a gossip delta is sent in smaller batches', async () => {
+  const lines = numberedIds(BATCH_ITEMS + 1, '0f').map(
+    (serial) => `E\t200101000000Z\t\t${serial}\tunknown\t/CN=a\n`,
+  );
+  const args = ['cert', 'import', fileWith('index.txt', lines.join('')), '--dry-run'];
+  const requests: string[] = [];
+  await akamuAt(member, args, (each) => requests.push(each));
+  assert.is(requests.filter((each) => each === 'POST /admin/import/index').length, 2);
 });
 
 test('vouching for lines of index.txt', async () => {

@@ -1,9 +1,9 @@
 // Sends an index.txt to the server, and reports the lines that it could not apply.
 // Invariant: nothing is applied from a parent CA's index, whose serial numbers often equal ours.
 
-import { IMPORT_PAGE } from '../../../../core/features/revocation/import.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import { BATCH_ITEMS } from './contract.ts';
 import type { DryRun } from './dry-run.ts';
 import { isRevokedLine, parseIndexLine } from './index-file.ts';
 import type { ImportResult } from './schemas.ts';
@@ -58,7 +58,7 @@ export class IndexImporter {
     const rows: Row[] = [];
     while (rows.length < all.length) {
       this.#draw(`index lines ${dryRun ? 'checked' : 'processed'}: ${rows.length}`);
-      const lines = all.slice(rows.length, rows.length + IMPORT_PAGE);
+      const lines = all.slice(rows.length, rows.length + BATCH_ITEMS);
       const input = { lines, source, ca, dryRun };
       const page = await callRoute(this.#server, 'POST /admin/import/index', input, 'results');
       rows.push(...lines.map((line, index) => ({ line, result: page.results[index]! })));
