@@ -3,12 +3,12 @@
 import { constants } from 'node:crypto';
 import type { Server } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
-import { countRequest } from '../features/client-health/request-metrics.ts';
+import { countRequest } from '../features/client-health/outcomes/exchange.ts';
 import { withCrossSignedChain } from '../features/enrollment/chains.ts';
 import { type EnrollmentOptions, estHandler } from '../features/enrollment/est.ts';
 import { identitySource } from '../features/own-tls/server-identity.ts';
 import { withCrlHealth } from '../features/revocation/crl-health.ts';
-import { isWithdrawn } from '../features/revocation/own-revocation.ts';
+import { isWithdrawn } from '../features/revocation/revocation-cache.ts';
 import { acceptProxyProtocol } from '../http/client-address.ts';
 import { createServer } from '../http/server.ts';
 import { ListenerTls } from '../http/tls.ts';

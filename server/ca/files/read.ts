@@ -21,9 +21,11 @@ import {
   readBasicConstraints,
 } from '../../../io/pki/x509/extension-reader.ts';
 import { type Issuer, makeIssuer } from '../../../io/pki/x509/issuer.ts';
+import type { KeyType } from '../../../io/pki/x509/key-type.ts';
 import { type CaKey, readCaKey } from '../../../io/pki/x509/keys.ts';
+import { keyTypeOf, readPublicKey } from '../../../io/pki/x509/public-key.ts';
 import { attempt, explainReading } from '../../../io/pki/x509/refusal.ts';
-import type { Signer } from '../../../io/pki/x509/signer.ts';
+import { type Signer, SignerUnavailable, verifierOf } from '../../../io/pki/x509/signer.ts';
 import { CaError } from '../config.ts';
 
 /** The certificates in file order, and the file's text as plain PEM. */
@@ -155,4 +157,15 @@ export function checkCa({ extensions }: Certificate, path: string): void {
       });
     }
   }
+}
+
+/** Stands in for a private key that is out of reach. Undefined if its type is not supported. */
+export function publicHalf({ spki }: Certificate): Signer | undefined {
+  const key = readPublicKey(spki);
+  if (!key.ok) return undefined;
+  const sign = (): never => {
+    throw new SignerUnavailable('a preview cannot sign');
+  };
+  const verifier = verifierOf(keyTypeOf(key.value) as KeyType, key.value);
+  return { ...verifier, sign, signAsync: sign, seed: () => new Uint8Array(32) };
 }

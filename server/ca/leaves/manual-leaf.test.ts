@@ -10,8 +10,7 @@ import { encodeName } from '../../../io/pki/x509/name.ts';
 import { OID } from '../../../io/pki/x509/oids.ts';
 import { unwrapOrRefuse } from '../../../io/pki/x509/refusal.ts';
 import type { LeafPolicy } from './leaf-policy.ts';
-import { describeLeaf } from './manual-leaf.ts';
-import { chooseNames, isMeantAsCommonName, toWritten } from './manual-names.ts';
+import { chooseNames, describeLeaf, isMeantAsCommonName, toWritten } from './manual-names.ts';
 
 const key = generateCaKey('ec:P-256', randomBytes);
 const written = (text: string) => ({ text, name: unwrapOrRefuse(readName(text)) });

@@ -10,7 +10,7 @@ import { openCa } from '../../ca/testing/open-ca.ts';
 import { codesOf, runChecks } from '../../testing/checks.ts';
 import { readConfig } from '../../testing/config.ts';
 import { CA_CHECKS } from './checks.ts';
-import { measureCas } from './metrics.ts';
+import { measureCas } from './watch.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const YEAR_MS = 365.25 * 86_400_000;

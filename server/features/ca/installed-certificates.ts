@@ -1,6 +1,8 @@
 // Remembers the certificates that have been in a node's `cert_file`. A renewal while the server is
 // stopped overwrites that file, but revoking a key must cover every certificate that it has had.
-// Invariant: these certificates only become known. No node serves one because of this.
+// Likewise, clients keep their copy of a reissued root, so a new chain must verify under it too.
+// Invariant: these certificates only become known, and are never forgotten. No node serves one
+// because of this.
 
 import type { CaFile } from '../../../core/features/ca/files.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
@@ -8,12 +10,20 @@ import { toPem } from '../../../io/pki/pem.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { LaterFile } from '../../ca/files/ca-files.ts';
+import { parseCertificates } from '../../ca/files/read.ts';
 import { readableCertificates } from '../../ca/history/chain-record.ts';
 import { keyHash } from '../../ca/history/derive.ts';
+import type { DatabaseConfig } from '../../config/node/settings.ts';
 import type { ShareFile } from './file-sharer.ts';
-import type { Authorities } from './issuers.ts';
-import { filesUnder } from './stored.ts';
-import { type CaMetadata, certificateEntry, decodeMetadata, pseudoId } from './stored-format.ts';
+import { type Authorities, everyKey } from './issuers.ts';
+import { filesUnder, peek, readMetadata } from './stored.ts';
+import {
+  type CaMetadata,
+  certificateEntry,
+  decodeMetadata,
+  pseudoId,
+  rootEntry,
+} from './stored-format.ts';
 
 /**
  * The replicated certificates, and those that the start will replicate because `current` has
@@ -87,4 +97,16 @@ export async function shareInstalled(
 function renewals(pems: readonly string[]): readonly string[] {
   const keys = pems.map((pem) => readableCertificates({ pem }).map(keyHash).join());
   return pems.filter((_, at) => keys.filter((key) => key === keys[at]).length > 1);
+}
+
+/** The metadata for the current roots of these CAs. */
+export function rootMetadata(authorities: Authorities): Map<string, string> {
+  const roots = everyKey(authorities).flatMap(({ rootPem }) => rootPem ?? []);
+  return new Map(roots.map(rootEntry));
+}
+
+/** The roots of all CAs in this host's database, if it has one. Rejects with a StoreError. */
+export async function readHeldRoots(database: DatabaseConfig): Promise<readonly Certificate[]> {
+  const metadata = (await peek(database, readMetadata)) ?? new Map();
+  return decodeMetadata(metadata).roots.flatMap((pem) => parseCertificates(pem));
 }

@@ -12,7 +12,7 @@ import { UI } from '../../console/paths.ts';
 import { type Detail, empty, renderDetails, renderTable } from '../../console/tables.ts';
 import type { CaList } from './api/authorities.ts';
 import { type CaDetails, type ChainCertificate, type Endpoint, titledChain } from './queries.ts';
-import { permittedText, type SubordinateDetails } from './subordinates/queries.ts';
+import { permittedText, type SubordinateDetails } from './subordinates/succession.ts';
 
 export const CA_PAGES: readonly ConsolePage[] = [
   consolePage({

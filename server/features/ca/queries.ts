@@ -24,7 +24,7 @@ import { type Authorities, issuingFrom } from './issuers.ts';
 import { buildProfiles } from './profiles.ts';
 import type { CaConfig } from './settings/cas.ts';
 import { isRetired, issuesWithoutProfile } from './settings/profiles.ts';
-import { describeSubordinates } from './subordinates/queries.ts';
+import { describeSubordinates } from './subordinates/succession.ts';
 
 export type ChainCertificate = CaDetails['chain'][number];
 export type Endpoint = CaDetails['crl'];

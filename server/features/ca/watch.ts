@@ -11,10 +11,11 @@ import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import type { OpenedCa } from '../../ca/ca.ts';
+import { MAX_PARENT_CRL_BYTES } from '../../ca/history/crl-files.ts';
 import type { Config } from '../../config/config.ts';
 import type { OperatorSide, OperatorView } from '../../node/engine.ts';
 import { type CaSource, rebuildAuthorities, rebuildAuthority } from './authorities.ts';
-import { measureCas } from './metrics.ts';
+import type { Authorities } from './issuers.ts';
 import { type StoredCas, StoredCasCache } from './stored.ts';
 
 declare module '../../api/route.ts' {
@@ -243,4 +244,27 @@ function isSame(a: CaSource, b: CaSource): boolean {
     [a.files, a.records, a.subordinates],
     [b.files, b.records, b.subordinates],
   );
+}
+
+export function measureCas({
+  authorities,
+  metrics,
+}: {
+  authorities: Authorities;
+  metrics: Metrics;
+}): void {
+  const crlLengths = [...authorities.values()].map((ca) => {
+    const { rootList } = ca.successors.at(-1) ?? ca;
+    return rootList?.der.length ?? 0;
+  });
+  const usage = Math.max(...crlLengths) / MAX_PARENT_CRL_BYTES;
+  metrics.set('akamu_limit_usage_ratio', usage, { limit: 'root_crl' });
+  for (const [ca, authority] of authorities) {
+    const { expiresMs, rootExpiresMs } = activeIssuer(authority, Date.now());
+    const set = (certificate: 'issuing' | 'root', ms: number): void => {
+      metrics.set('akamu_ca_expiry_timestamp_seconds', ms / 1000, { ca, certificate });
+    };
+    set('issuing', expiresMs);
+    set('root', rootExpiresMs);
+  }
 }

@@ -6,9 +6,8 @@ import { createMetrics } from '../../../io/metrics.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import type { ObservedRequest } from '../../http/server.ts';
 import { ALL_METRICS } from '../../metrics.ts';
-import { readExchange } from './outcomes/exchange.ts';
+import { countRequest, readExchange } from './outcomes/exchange.ts';
 import { CONFIG } from './outcomes/testing/fixture.ts';
-import { countRequest } from './request-metrics.ts';
 
 function loggedFor(level: 'info' | 'debug', status: number, body: WebResponse['body']): string {
   let text = '';

@@ -10,8 +10,7 @@ import { explain } from '../../openid/errors.ts';
 import { certificateLine } from '../certificates/checks/certificates.ts';
 import { providerOf } from './login/provider.ts';
 import { isForPeople, type LoginConfig } from './settings.ts';
-import { findStranded, type Stranded } from './stranded.ts';
-import { groupStranded } from './stranded-text.ts';
+import { findStranded, groupStranded, type Stranded } from './stranded.ts';
 
 declare module '../../health/check.ts' {
   interface CheckContext {

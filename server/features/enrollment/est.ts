@@ -17,9 +17,9 @@ import { clientAddress, describeSender, rateLimitKey } from '../../http/client-a
 import { pathOf } from '../../http/health.ts';
 import { readBody } from '../../http/server.ts';
 import type { OperatorView } from '../../node/engine.ts';
-import type { Exchange } from '../client-health/outcomes/exchange.ts';
+import { type Exchange, MAX_NAMES } from '../client-health/outcomes/exchange.ts';
+import { shorten } from '../client-health/outcomes/tally.ts';
 import { caCertificates } from './chains.ts';
-import { estExchange } from './exchange.ts';
 import type { IssuerKeys } from './issuer-keys.ts';
 import {
   bearerToken,
@@ -195,4 +195,37 @@ async function credentialOf(
   const token = bearerToken(message);
   if (token === undefined) return readPassword(message);
   return verifyToken(token, config().tokens.get(label), issuerKeys);
+}
+
+/** For everything that counts clients. The first, anonymous request of an enrollment is no refusal. */
+export function estExchange(
+  { message, operation, names: identifiers }: Omit<EstRequest, 'label'>,
+  { status, body, explanation, problem, isAuthenticated = false }: EstResponse,
+  config: Config,
+  atMs: number,
+): Exchange {
+  const names = identifiers.slice(0, MAX_NAMES).map(({ value }) => shorten(value));
+  const address = clientAddress(message, config.server.trustedProxies) ?? '';
+  const sender = describeSender(message, config);
+  const id = [address, ...names].join(' ');
+  const client = {
+    id,
+    names,
+    address,
+    sender,
+    isAuthenticated,
+    account: undefined,
+    url: undefined,
+  };
+  const route = operation === undefined ? 'none' : `est-${operation}`;
+  const target = shorten(pathOf(message.url));
+  const exchange = { route, status, target, atMs, isSigned: false, client: () => client };
+  if (status < 400) return exchange;
+  const detail = explanation ?? body.trim();
+  const text = shorten(`${status} ${detail}`);
+  const isRefusal = problem !== undefined && status < 500;
+  const stop = isRefusal
+    ? ({ step: 'enrollment', atMs, cause: problem, text } as const)
+    : undefined;
+  return { ...exchange, error: { problem: problem ?? '', detail, text }, stop };
 }

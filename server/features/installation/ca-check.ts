@@ -29,12 +29,12 @@ import { withJournal } from '../ca/journal.ts';
 import type { FilesByCa } from '../ca/loader.ts';
 import { tryNextKey } from '../ca/next-keys.ts';
 import { plannedConstraints, previewCa, previewFiles } from '../ca/preview.ts';
-import { serverChainWarnings } from '../ca/server-chain.ts';
 import { type CaConfig, clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';
 import { ownNameWarnings, type StartWarning, startWarnings } from '../ca/start-warnings.ts';
 import { type CaDatabase, peekCaDatabase } from '../ca/stored.ts';
 import { requireKnownSecret } from '../cluster/node-secret.ts';
 import { emptyStartError } from '../journal/empty-start.ts';
+import { serverChainWarnings } from '../own-tls/listener-check.ts';
 import type { CheckReport } from './check-report.ts';
 import { isCredential } from './systemd/system.ts';
 

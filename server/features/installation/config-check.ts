@@ -72,7 +72,7 @@ export async function checkOn(
   if (report.errors.length > 0) return refuse(locate(report.errors), context, asJson);
   const { journalWarnings } = await import('./volume-check.ts');
   report.warnings.push(...(await journalWarnings(config, service)));
-  const { suggestRetention } = await import('../retention/suggestion.ts');
+  const { suggestRetention } = await import('../retention/checks.ts');
   const suggestions = await suggestRetention(loaded);
   const warnings = [...collectWarnings(loaded), ...locate(report.warnings), ...suggestions];
   if (asJson) {

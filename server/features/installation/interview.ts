@@ -30,7 +30,7 @@ import {
   type Question,
   requireAnswer,
 } from '../cluster/cli/questions.ts';
-import { RETENTION_QUESTION } from '../retention/question.ts';
+import { RETENTION_QUESTION } from '../retention/settings.ts';
 import { isCredential, makeDirectory } from './systemd/system.ts';
 
 export type CaName = Pick<Answers, 'caName' | 'organization'>;

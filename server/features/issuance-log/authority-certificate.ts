@@ -29,7 +29,7 @@ import { encodedOid, OID } from '../../../io/pki/x509/oids.ts';
 import { type PublicKey, readPublicKey } from '../../../io/pki/x509/public-key.ts';
 import { attempt, refuse, unwrapOrRefuse } from '../../../io/pki/x509/refusal.ts';
 import { signatureAlgorithmOf } from '../../../io/pki/x509/signature-algorithm.ts';
-import { MTC_OID } from './oids.ts';
+import { MTC_OID } from './entry.ts';
 
 export interface LogAuthority {
   /** Its trust anchor id, which is also its cosigner's. */

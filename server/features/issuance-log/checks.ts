@@ -1,7 +1,7 @@
 // The checks of the issuance log: whether it is stalled, or paused on this node.
 
 import { type Check, check } from '../../health/check.ts';
-import { stallFix } from './stall-fix.ts';
+import { stallFix } from './health.ts';
 
 /** The first part of each alert's ID, and its name in Alertmanager. */
 export const LOG_ALERT = { id: 'log', name: 'AkamuIssuanceLogStopped' } as const;

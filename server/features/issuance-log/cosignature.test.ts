@@ -5,7 +5,6 @@ import { emptyHash } from '../../../core/features/issuance-log/tree-hash.ts';
 import { fromBase64, toBase64, toHex, toUtf8 } from '../../../core/lib/bytes.ts';
 import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
-import { checkpointText, readCheckpoint } from './checkpoint.ts';
 import {
   cosignedMessage,
   isSubtreeSigned,
@@ -15,7 +14,7 @@ import {
   signedAt,
   signSubtree,
 } from './cosignature.ts';
-import { readNote, writeNote } from './note.ts';
+import { checkpointText, readCheckpoint, readNote, writeNote } from './note.ts';
 
 const key = generateCaKey('ml-dsa-44', (length) => new Uint8Array(length).fill(1));
 const cosigner = { id: '32473.1', publicKey: key.publicKey.bits, sign: key.sign };

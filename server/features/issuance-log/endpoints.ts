@@ -1,9 +1,16 @@
 // The HTTP endpoints under /ca/log/ (c2sp.org/mtc-tlog, Serving Issuance Logs): the log CA's
-// certificate, and the checkpoint, tiles and entries of log 1, from this node's own database.
+// certificate, and the checkpoint, tiles and entries of log 1. They only read this node's database,
+// so they bypass the core.
 // Invariant: nothing beyond the signed checkpoint is served, and any request reads only a few rows.
+// Their concurrency is limited, so auditors never slow down issuance.
 
+import type { IncomingMessage, RequestListener } from 'node:http';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
 import { FORMAT } from '../../../core/features/issuance-log/format.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
+import { USE_GET } from '../../http/health.ts';
+import { type Observer, send } from '../../http/server.ts';
 import type { LogReader } from './log-reader.ts';
 import { readTilePath, type TileName, tileWidthAt, writeBundle } from './resources.ts';
 
@@ -22,6 +29,10 @@ const BYTES = 'application/octet-stream';
 /** tlog-tiles, Checkpoints: cache for a few seconds at most. */
 const BRIEF = 'public, max-age=5';
 const FOR_GOOD = 'public, max-age=31536000, immutable';
+
+/** Maximum concurrent requests. Further ones are told to retry in a second. */
+const MAX_IN_FLIGHT = 16;
+const compress = promisify(gzip);
 
 /** Whether a path belongs to the log. A CA named "log" has its own paths under the same prefix. */
 export function isLogPath(path: string): boolean {
@@ -84,4 +95,51 @@ function page(
 ): WebResponse {
   const headers = [['Content-Type', type], ['Cache-Control', caching], ...more] as const;
   return { status, headers, body, route: 'log' };
+}
+
+/** Serves the issuance log, if there is one, and passes other requests to `next`. */
+export function withLog(
+  view: () => LogView | undefined,
+  observe: Observer,
+  next: RequestListener,
+): RequestListener {
+  let inFlight = 0;
+  return (message, reply) => {
+    const { method = '', url = '' } = message;
+    const path = url.split('?', 1)[0]!;
+    const log = isLogPath(path) ? view() : undefined;
+    if (log === undefined) {
+      next(message, reply);
+      return;
+    }
+    const startedMs = performance.now();
+    const answer = (response: WebResponse): void => {
+      observe({ message, target: url }, response, (performance.now() - startedMs) / 1000);
+      send(message, reply, response);
+    };
+    if (method !== 'GET' && method !== 'HEAD') answer(USE_GET);
+    else if (inFlight >= MAX_IN_FLIGHT) answer(UNAVAILABLE);
+    else {
+      inFlight++;
+      void answerTo(log, path)
+        .then((response) => compressed(message, response))
+        .catch(() => UNAVAILABLE)
+        .then(answer)
+        .finally(() => inFlight--);
+    }
+  };
+}
+
+/** Entry bundles compress well; hash tiles do not (tlog-tiles, "Log entries"). */
+async function compressed(
+  { headers, url = '' }: IncomingMessage,
+  response: WebResponse,
+): Promise<WebResponse> {
+  if (response.status !== 200 || !url.includes('/tile/entries/')) return response;
+  const varied = [...response.headers, ['Vary', 'Accept-Encoding']] as const;
+  if (!/\bgzip\b(?!\s*;\s*q=0(?:\.0*)?(?:,|$))/.test(String(headers['accept-encoding'] ?? ''))) {
+    return { ...response, headers: varied };
+  }
+  const body = new Uint8Array(await compress(response.body));
+  return { ...response, headers: [...varied, ['Content-Encoding', 'gzip']], body };
 }

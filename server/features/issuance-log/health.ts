@@ -1,14 +1,16 @@
 // The health check of `akamu ready --wait`: like /readyz, but it also fails while the issuance log
-// could not lose another node.
-// Invariant: the command waits only for what will end by itself, or what its own rebuild has caused.
+// could not lose another node. Also says what to do about a stalled log.
+// Invariant: the command waits only for what will end by itself, or what its own rebuild has
+// caused.
 
-import type { LogStatus } from '../../../core/features/issuance-log/status.ts';
+import type { LogStatus, Voter } from '../../../core/features/issuance-log/status.ts';
 import type { NodeNames } from '../../../core/gossip/contract.ts';
 import { type Explained, type Explanation, withPrefix } from '../../../core/lib/explanation.ts';
 import { removalCommand } from '../../health/check.ts';
 import { degradedPage, notReadyPage, type Page } from '../../http/health.ts';
 import type { Engine } from '../../node/engine.ts';
-import { stallFix } from './stall-fix.ts';
+
+const PAGE = 'docs/topics/issuance-log.md';
 
 /** Undefined if /readyz has the whole answer. */
 export async function logHealthPage(engine: Engine): Promise<Page | undefined> {
@@ -47,4 +49,25 @@ function describeDegraded(
 
 function warn(warning: Explained): Page {
   return degradedPage(withPrefix('the issuance log ', warning));
+}
+
+/** A removal is suggested only where it resumes the log, because it cannot be undone. */
+export function stallFix(
+  voters: readonly Voter[],
+  self: string | undefined,
+  names: NodeNames,
+): string {
+  if (voters.length === 1) {
+    return (
+      'run the only voter with the log enabled and its latest data. ' +
+      `If you cannot, see “After a restore” in ${PAGE}`
+    );
+  }
+  const [missing, ...more] = voters.filter(({ votes }) => !votes);
+  if (voters.length === 2 && more.length === 0 && missing!.node !== self)
+    return `bring the missing voter back. If it is lost, run: ${removalCommand(names, missing!.node)}`;
+  return (
+    'start the missing nodes with their own data; replacing or removing them does not help. ' +
+    `If you cannot, see “Start a new log” in ${PAGE}`
+  );
 }

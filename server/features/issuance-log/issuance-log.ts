@@ -12,10 +12,9 @@ import { assert } from '../../../core/lib/assert.ts';
 import { toBase64 } from '../../../core/lib/bytes.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { logAuthorityCertificate } from './authority-certificate.ts';
-import { checkpointText } from './checkpoint.ts';
 import { type SigningCosigner, signCheckpoint, signSubtree } from './cosignature.ts';
 import type { LogKey } from './key-file.ts';
-import { writeNote } from './note.ts';
+import { checkpointText, writeNote } from './note.ts';
 
 export interface IssuanceLog {
   readonly policy: LogPolicy;

@@ -1,7 +1,10 @@
-// Signed notes (c2sp.org/signed-note): a text followed by one line per signature.
-// Invariant: parsing and re-encoding a note gives the same bytes.
-// Never here: interpreting the text or verifying signatures.
+// Signed notes (c2sp.org/signed-note): a text followed by one line per signature. The text is a
+// checkpoint (c2sp.org/tlog-checkpoint): a log's origin, size and root hash.
+// Invariant: parsing and re-encoding a note gives the same bytes, and a checkpoint has one
+// encoding.
+// Never here: verifying signatures.
 
+import { isHash } from '../../../core/features/issuance-log/tree-hash.ts';
 import { concatBytes, fromBase64, toBase64 } from '../../../core/lib/bytes.ts';
 import { bad, type Reading } from '../../../core/lib/json.ts';
 
@@ -26,6 +29,13 @@ const LINE = /^— ([^\s+]+) ([A-Za-z0-9+/]+={0,2})$/u;
 /** All below U+0020 but the newline. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for.
 const CONTROL = /[\0-\x09\x0b-\x1f]/;
+
+export interface Checkpoint {
+  /** The log's name. */
+  readonly origin: string;
+  readonly size: number;
+  readonly hash: Uint8Array;
+}
 
 export function writeNote({ text, signatures }: Note): string {
   return `${text}\n${signatures.map(signatureLine).join('')}`;
@@ -61,4 +71,22 @@ export function readSignatureLines(lines: string): Reading<readonly NoteSignatur
     signatures.push({ name, keyId, signature: bytes.subarray(KEY_ID_BYTES) });
   }
   return { ok: true, value: signatures };
+}
+
+export function checkpointText({ origin, size, hash }: Checkpoint): string {
+  return `${origin}\n${size}\n${toBase64(hash)}\n`;
+}
+
+/** Ignores extension lines. Error reasons are written to follow "…: ". */
+export function readCheckpoint(text: string): Reading<Checkpoint> {
+  const [origin = '', size = '', base64 = '', ...more] = text.split('\n');
+  const hash = fromBase64(base64);
+  const isWellFormed = more.at(-1) === '' && !more.slice(0, -1).includes('');
+  if (origin === '' || !isWellFormed) return { ok: false, reason: 'it is not a log checkpoint' };
+  if (!/^(?:0|[1-9]\d{0,14})$/.test(size)) {
+    return { ok: false, reason: 'its second line is not an entry count' };
+  }
+  if (hash === undefined || !isHash(hash))
+    return { ok: false, reason: 'its third line is not a hash' };
+  return { ok: true, value: { origin, size: Number(size), hash } };
 }

@@ -17,10 +17,9 @@ import { route, type ServerSide } from '../../api/route.ts';
 import { found } from '../../api/search.ts';
 import { optionalText } from '../../api/shape.ts';
 import { entriesFor } from './certificate-proof.ts';
-import { readCheckpoint } from './checkpoint.ts';
 import type { CosignerStatus } from './cosigners.ts';
 import type { LogReader } from './log-reader.ts';
-import { readNote } from './note.ts';
+import { readCheckpoint, readNote } from './note.ts';
 import { tileWidthAt } from './resources.ts';
 import {
   type IndexedCertificate,

@@ -12,11 +12,9 @@ import { fromBase64, toBase64 } from '../../../core/lib/bytes.ts';
 import { readPublicKey } from '../../../io/pki/x509/public-key.ts';
 import { attempt, refuse, unwrapOrRefuse } from '../../../io/pki/x509/refusal.ts';
 import { parseCertificates } from '../../ca/files/read.ts';
-import type { Checkpoint } from './checkpoint.ts';
 import { type Cosigner, keyIdOf, namesCosigner, signedAt } from './cosignature.ts';
-import type { LogReader } from './log-reader.ts';
-import { readSignatureLines, signatureLine } from './note.ts';
-import { storedProof } from './stored-proof.ts';
+import { type LogReader, storedProof } from './log-reader.ts';
+import { type Checkpoint, readSignatureLines, signatureLine } from './note.ts';
 
 /** signed-note, Verifier keys: name, key id, and the type with the key. */
 const VERIFIER_KEY = /^(oid\/[^\s+]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/]+={0,2})$/m;

@@ -1,6 +1,9 @@
 // The checks of retention: whether pruning is held up, or should be turned on.
 
+import type { ConfigError } from '../../config/error.ts';
+import type { LoadedConfig } from '../../config/load.ts';
 import { type Check, check, nodeName } from '../../health/check.ts';
+import { peek } from '../ca/stored.ts';
 import { fetchNodeNames } from '../cluster/node-names.ts';
 import { isWorthPruning } from './queries.ts';
 import { waitingText } from './waiting.ts';
@@ -58,3 +61,14 @@ const unset = check({
 });
 
 export const RETENTION_CHECKS: readonly Check[] = [stalled, unset];
+
+/** For `akamu config check`. It creates no database, and stays silent if it cannot read one. */
+export async function suggestRetention(loaded: LoadedConfig): Promise<readonly ConfigError[]> {
+  const { config, file = 'the built-in defaults' } = loaded;
+  if (config.server.certificateRetentionDays !== undefined) return [];
+  const reading = peek(config.database, (reader) => isWorthPruning(reader, Date.now()));
+  const isSuggested = await reading.catch(() => false);
+  const message = 'expired certificates are piling up in the database';
+  const fix = 'set certificate_retention_days; see: akamu cert prune --dry-run';
+  return isSuggested ? [{ file, line: 0, column: 0, message, fix, excerpt: [] }] : [];
+}

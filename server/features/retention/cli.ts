@@ -14,8 +14,8 @@ import {
 } from '../../cli/command.ts';
 import { daysOption, formatDetails } from '../../cli/search-results.ts';
 import { confirm, findServer, report, show } from '../../cli/server-command.ts';
-import { RETENTION_DAYS } from './limits.ts';
 import type { Preview, Retention } from './schemas.ts';
+import { RETENTION_DAYS } from './settings.ts';
 import { explainWait, waitingText } from './waiting.ts';
 
 type Plan = Retention & { readonly preview: Preview };

@@ -6,9 +6,9 @@ import { found, parseTimeParameter } from '../../api/search.ts';
 import { SUGGESTED_RETENTION_DAYS } from '../../config/starter.ts';
 import { nodeName } from '../../health/check.ts';
 import { fetchNodeNames } from '../cluster/node-names.ts';
-import { RETENTION_DAYS } from './limits.ts';
 import { countPrunable, isWorthPruning, mayHavePruned } from './queries.ts';
 import { CONFIRMED, PREVIEW, RETENTION } from './schemas.ts';
+import { RETENTION_DAYS } from './settings.ts';
 
 declare module '../../api/route.ts' {
   interface RouteLists {

@@ -5,6 +5,7 @@
 
 import { keyText, type RecordKey, type StoredRecord } from '../../../core/crdt/record.ts';
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
+import { recallOf } from '../../../core/features/acme/records/recall.ts';
 import {
   REVOKED_SERIAL,
   revokingIssuers,
@@ -18,6 +19,7 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Failure, Fallible } from '../../../io/failure.ts';
 import type { Batch, Store } from '../../../io/store/store.ts';
 import { within } from '../../../io/timeout.ts';
+import type { OperatorView } from '../../node/engine.ts';
 import type { Revocations } from '../own-tls/outbound-tls.ts';
 
 type Database = Pick<Store, 'select'>;
@@ -158,4 +160,19 @@ function entryOf(record: StoredRecord): Entry | undefined {
 function update(entries: Entries, key: string, entry: Entry | undefined): void {
   if (entry === undefined) entries.delete(key);
   else entries.set(key, entry);
+}
+
+/** Whether the certificate was revoked or recalled, and so must be replaced now. */
+export async function isWithdrawn(view: OperatorView, serial: string): Promise<boolean> {
+  if (view === 'stopped') return false;
+  const [record] = await view.records.load([{ kind: 'certificate', id: serial }]);
+  return (
+    record !== undefined && (CERTIFICATE.read(record, 'status') === 'revoked' || !!recallOf(record))
+  );
+}
+
+/** The issuers that have revoked a serial number. Rejects while the database is unavailable. */
+export async function revokedBy(view: OperatorView, serial: string): Promise<readonly string[]> {
+  if (view === 'stopped') throw new Error('the database is unavailable');
+  return (await view.records.load(serialKeys(serial))).flatMap(revokingIssuers);
 }

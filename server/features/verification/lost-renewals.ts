@@ -16,8 +16,7 @@ import { attestationPolicy, attestationRoots } from '../acme/attestation.ts';
 import { buildPolicy } from '../acme/policy.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { profilesIn } from '../ca/settings/profiles.ts';
-import { findStranded, type Stranded } from '../enrollment/stranded.ts';
-import { groupStranded } from '../enrollment/stranded-text.ts';
+import { findStranded, groupStranded, type Stranded } from '../enrollment/stranded.ts';
 
 export interface Change {
   readonly config: Config;

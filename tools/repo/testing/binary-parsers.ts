@@ -49,7 +49,6 @@ import { readPublicKey } from '../../../io/pki/x509/public-key.ts';
 import { unwrapOrRefuse } from '../../../io/pki/x509/refusal.ts';
 import { summarize } from '../../../io/pki/x509/summary.ts';
 import { readPurposes } from '../../../server/ca/chain/limits.ts';
-import { readChallengeCertificate } from '../../../server/features/acme/validate/acme-identifier.ts';
 import { readCbor } from '../../../server/features/acme/validate/cbor-reader.ts';
 import { readAttestation } from '../../../server/features/acme/validate/device-attest-01.ts';
 import {
@@ -61,6 +60,7 @@ import {
   stepObject,
 } from '../../../server/features/acme/validate/testing/device.ts';
 import { FOR_ATTESTATIONS, tpmObject } from '../../../server/features/acme/validate/testing/tpm.ts';
+import { readChallengeCertificate } from '../../../server/features/acme/validate/tls-alpn-01.ts';
 import { readBundle } from '../../../server/features/cluster/setup/invitation-file.ts';
 import {
   authorityName,

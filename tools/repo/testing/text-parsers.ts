@@ -68,8 +68,7 @@ import { readRequest } from '../../../server/features/ca/subordinates/request.ts
 import { isLike } from '../../../server/features/certificates/queries/patterns.ts';
 import { readCsr } from '../../../server/features/enrollment/request.ts';
 import { readUnit } from '../../../server/features/installation/systemd/installed-service.ts';
-import { readCheckpoint } from '../../../server/features/issuance-log/checkpoint.ts';
-import { readNote } from '../../../server/features/issuance-log/note.ts';
+import { readCheckpoint, readNote } from '../../../server/features/issuance-log/note.ts';
 import { readTilePath } from '../../../server/features/issuance-log/resources.ts';
 import { parseTrustAnchorId } from '../../../server/features/issuance-log/settings.ts';
 import { readToken } from '../../../server/features/operators/token.ts';

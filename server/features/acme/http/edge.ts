@@ -2,18 +2,23 @@
 // disconnected.
 
 import type { IncomingMessage, RequestListener } from 'node:http';
+import { limitsAddresses } from '../../../../core/features/acme/orders/rules.ts';
+import type { Policy } from '../../../../core/features/acme/policy.ts';
 import type { BodyError, WebRequest } from '../../../../core/lib/web.ts';
 import { isDisconnected } from '../../../api/caller.ts';
+import type { Config } from '../../../config/config.ts';
+import { clientAddress, describeSender, rateLimitKey } from '../../../http/client-address.ts';
 import { HTTP_LIMITS, type Observer, readBody, STOPPED, send } from '../../../http/server.ts';
 import type { RequestHandler } from '../../../node/engine.ts';
 import { negotiateChainFormat } from '../../issuance-log/chain-format.ts';
 import { nearMiss } from '../welcome/near-miss.ts';
-import type { RequestOrigin } from './client.ts';
 
 export interface EdgeOptions {
   readonly maxBodyBytes: number;
   readonly client?: (message: IncomingMessage) => RequestOrigin;
 }
+
+type RequestOrigin = Pick<WebRequest, 'client' | 'sender'>;
 
 /** A request listener in front of the core. */
 export function edge(
@@ -53,4 +58,15 @@ function toWebRequest(
     body,
     ...client,
   };
+}
+
+/** Tells the core who sent a request, as far as the configuration calls for it. */
+export function describeClient(
+  message: IncomingMessage,
+  config: Config,
+  policy: Pick<Policy, 'rules'>,
+): RequestOrigin {
+  const address = limitsAddresses(policy) && clientAddress(message, config.server.trustedProxies);
+  const sender = describeSender(message, config);
+  return { ...(address && { client: rateLimitKey(address) }), ...(sender && { sender }) };
 }

@@ -3,8 +3,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DerError } from '../../../../io/pki/der-reader.ts';
-import { readChallengeCertificate } from './acme-identifier.ts';
 import { der, makeChallengeCertificate } from './testing/certificate.ts';
+import { readChallengeCertificate } from './tls-alpn-01.ts';
 
 const { der: good } = makeChallengeCertificate({
   names: [

@@ -9,11 +9,9 @@ import { equalBytes, toHex } from '../../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { ipToBytes } from '../../../../core/lib/names/ip-address.ts';
 import { GENERAL_NAME } from '../../../../core/lib/names/name-types.ts';
-import {
-  type ChallengeCertificate,
-  type GeneralName,
-  readChallengeCertificate,
-} from './acme-identifier.ts';
+import { readCertificateParts } from '../../../../io/pki/certificate-parts.ts';
+import { TAG } from '../../../../io/pki/der.ts';
+import { readChildren, readDer } from '../../../../io/pki/der-reader.ts';
 import type { Attempt } from './attempt.ts';
 import { connectWithTls, type ProbeTools } from './connect.ts';
 import { failed, quoted, reasonOf } from './failure.ts';
@@ -24,6 +22,23 @@ export interface TlsAlpn01Tools extends ProbeTools {
 
 const PROTOCOL = 'acme-tls/1';
 const LISTED_NAMES = 3;
+
+interface GeneralName {
+  /** The identifier byte: 0x82 dNSName, 0x87 iPAddress (RFC 5280 §4.2.1.6). */
+  readonly tag: number;
+  readonly value: Uint8Array;
+}
+
+interface ChallengeCertificate {
+  readonly selfIssued: boolean;
+  /** The entries of subjectAltName; undefined without the extension. */
+  readonly names: readonly GeneralName[] | undefined;
+  /** The acmeIdentifier extension; `digest` is the content of its OCTET STRING. */
+  readonly acmeIdentifier: { readonly critical: boolean; readonly digest: Uint8Array } | undefined;
+}
+
+const ALT_NAMES = '2.5.29.17';
+const ACME_IDENTIFIER = '1.3.6.1.5.5.7.1.31';
 
 /** Resolves if the client has proved control; otherwise rejects with a ProbeFailure. */
 export async function probeTlsAlpn01(
@@ -105,4 +120,24 @@ function isNameOf({ tag, value }: GeneralName, identifier: Identifier): boolean 
 function describeName({ tag, value }: GeneralName): string {
   if (tag === GENERAL_NAME.dns) return quoted(value);
   return `type ${tag & 0x1f} ${toHex(value.subarray(0, 16))}`;
+}
+
+/** Reads what RFC 8737 §3 requires and node:crypto does not expose. Throws unless it is DER. */
+export function readChallengeCertificate(der: Uint8Array): ChallengeCertificate {
+  const { issuer, subject, extensions } = readCertificateParts(der);
+  const names = extensions.get(ALT_NAMES);
+  const acme = extensions.get(ACME_IDENTIFIER);
+  return {
+    selfIssued: equalBytes(issuer, subject),
+    names: names && namesIn(names.value),
+    acmeIdentifier: acme && {
+      critical: acme.critical,
+      digest: readDer(acme.value, TAG.octetString, 'acmeIdentifier').content,
+    },
+  };
+}
+
+function namesIn(value: Uint8Array): readonly GeneralName[] {
+  const list = readDer(value, TAG.sequence, 'subjectAltName');
+  return readChildren(list, 'subjectAltName').map(({ tag, content }) => ({ tag, value: content }));
 }

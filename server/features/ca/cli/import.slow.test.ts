@@ -33,7 +33,7 @@ import { leafOf } from '../../../ca/testing/leaf.ts';
 import { NO_HISTORY, openCa } from '../../../ca/testing/open-ca.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
-import { rootMetadata } from '../held-roots.ts';
+import { rootMetadata } from '../installed-certificates.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
 

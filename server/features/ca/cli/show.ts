@@ -12,7 +12,7 @@ import { WIDTH } from '../../../cli/layout.ts';
 import { formatDetails, formatFingerprint } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import { type CaDetails, type Endpoint, titledChain } from '../queries.ts';
-import { permittedText } from '../subordinates/queries.ts';
+import { permittedText } from '../subordinates/succession.ts';
 import { exposedKeysText } from './exposed-keys.ts';
 
 export async function showCa(values: OptionValues, context: Context): Promise<void> {

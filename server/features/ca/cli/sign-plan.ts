@@ -11,8 +11,7 @@ import { versionOpenInGnutls } from '../../../ca/chain/name-constraints.ts';
 import type { Ceremony } from '../../../ca/changes/renewal.ts';
 import { hasCrlUrl, type SubordinateTerms, signerChain } from '../../../ca/changes/subordinate.ts';
 import type { SubordinateCa } from '../../../ca/history/subordinates.ts';
-import { permittedText } from '../subordinates/queries.ts';
-import type { Succession } from '../subordinates/succession.ts';
+import { permittedText, type Succession } from '../subordinates/succession.ts';
 import type { Plan } from './plan.ts';
 
 const MAX_NAMESAKES_SHOWN = 5;

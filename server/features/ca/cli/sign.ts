@@ -1,4 +1,4 @@
-// `akamu ca sign`: signs a subordinate CA with the root key.
+// `akamu ca sign`, which signs a subordinate CA with the root key, and `akamu ca mark-replaced`.
 // Invariant: the root key signs only after the server's checks and the plan, and the certificate is
 // handed out only once the server has recorded it.
 
@@ -17,6 +17,7 @@ import { CaError } from '../../../ca/config.ts';
 import { keyHash } from '../../../ca/history/derive.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
+import { messageText } from '../../../cli/layout.ts';
 import {
   outputPath,
   requireFittingName,
@@ -26,15 +27,21 @@ import {
   requireWritable,
 } from '../../../cli/output-file.ts';
 import { daysOption, formatDetails } from '../../../cli/search-results.ts';
-import { show, warnIfGiven } from '../../../cli/server-command.ts';
+import { findServer, show, warnIfGiven } from '../../../cli/server-command.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
 import { MAX_CONSTRAINTS } from '../settings/cas.ts';
-import { limitsOf, permittedText, type SubordinateDetails } from '../subordinates/queries.ts';
 import { readRequest, type SubordinateRequest } from '../subordinates/request.ts';
-import { findSubordinate, successionOf } from '../subordinates/succession.ts';
+import {
+  findSubordinate,
+  limitsOf,
+  permittedText,
+  type SubordinateDetails,
+  successionOf,
+} from '../subordinates/succession.ts';
 import { approve } from './plan.ts';
 import { withRootKey } from './renewal.ts';
 import { type CaSession, openSession, selectCa } from './session.ts';
+import { chooseCa } from './show.ts';
 import { signingPlan } from './sign-plan.ts';
 
 const MAX_DAYS = 36_500;
@@ -210,4 +217,22 @@ function namesOption(values: OptionValues): readonly string[] | undefined {
     throw new UsageError({ problem: `--name-constraints: ${quote(name)} ${error.message}`, fix });
   }
   return names;
+}
+
+/** It changes only whether Akamu warns of an expiry, so it needs no root key. */
+export async function markReplaced(values: OptionValues, context: Context): Promise<void> {
+  const replacedBy = textOption(values, 'by');
+  if (!replacedBy) throw new UsageError('--by needs the serial number of the new CA, or "none"');
+  const server = await findServer(values, context);
+  const { items } = await callRoute(server, 'GET /admin/ca', {}, 'items');
+  const { id } = chooseCa(items, textOption(values, 'ca'));
+  const input = { ca: id, serial: textOption(values, 'SERIAL')!, replacedBy };
+  const marked = await callRoute(server, 'PUT /admin/ca/{ca}/subordinates/{serial}', input);
+  show(values, context, marked, ({ serial, successor }) => {
+    const state =
+      successor === null
+        ? 'is not replaced'
+        : `is replaced by ${successor}, so Akamu no longer warns of its expiry`;
+    return messageText(`the subordinate CA ${serial} ${state}`, context.widths?.print);
+  });
 }

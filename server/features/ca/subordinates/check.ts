@@ -9,8 +9,7 @@ import { check, type Finding } from '../../../health/check.ts';
 import { MAX_WARNING_DAYS, reminderDays } from '../checks.ts';
 import { caOption, signingOptions } from '../next-steps.ts';
 import { type CaConfig, defaultFirst } from '../settings/cas.ts';
-import { limitsOf } from './queries.ts';
-import { isWatched, namesakesOf } from './succession.ts';
+import { isWatched, limitsOf, namesakesOf } from './succession.ts';
 
 export const SUBORDINATE_CHECK = check({
   finds: {

@@ -1,4 +1,4 @@
-// Finds the earlier subordinate CAs that a request is about.
+// Describes subordinate CAs for operators, and finds the earlier ones that a request is about.
 // Invariant: a subject alone selects nothing, because unrelated CAs often share one.
 // Never here: deciding which are replaced (core/features/ca/subordinates.ts).
 
@@ -6,8 +6,17 @@ import { identityOf, type Subordinate } from '../../../../core/features/ca/subor
 import { matchSerial } from '../../../../core/lib/serial.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { done, refusal } from '../../../../core/runtime/result.ts';
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
+import { NO_DOMAIN } from '../../../../io/pki/x509/placeholders.ts';
+import { summarize } from '../../../../io/pki/x509/summary.ts';
 import { quote } from '../../../../io/printable.ts';
+import type { Infer } from '../../../api/schema.ts';
+import type { OpenedCa } from '../../../ca/ca.ts';
+import { constrainsUris, constraintsIn } from '../../../ca/chain/limits.ts';
+import { withoutPlaceholders } from '../../../ca/chain/name-constraints.ts';
+import { pathLengthLimit } from '../../../ca/chain/warnings.ts';
 import type { SubordinateCa } from '../../../ca/history/subordinates.ts';
+import type { SUBORDINATE } from '../api/schemas.ts';
 
 export interface Succession {
   /** The one that the operator named, and the latest with the same subject and key. */
@@ -18,6 +27,8 @@ export interface Succession {
 
 /** Akamu cannot know whether an expired one is still in use. */
 const EXPIRED_WARNING_DAYS = 30;
+
+export type SubordinateDetails = Infer<typeof SUBORDINATE>;
 
 /** By its serial number, or a long enough prefix. `ca` is the ID of the CA that lists `all`. */
 export function findSubordinate(all: readonly SubordinateCa[], text: string, ca: string) {
@@ -58,4 +69,41 @@ export function namesakesOf(
 export function isWatched({ record, state }: SubordinateCa, nowMs: number): boolean {
   const isRecent = nowMs < record.notAfterMs + EXPIRED_WARNING_DAYS * DAY_MS;
   return isRecent && ['valid', 'expired'].includes(state(nowMs));
+}
+
+/** Oldest first. */
+export function describeSubordinates(
+  { history }: OpenedCa,
+  nowMs: number,
+): readonly SubordinateDetails[] {
+  return (history?.subordinates ?? []).flatMap(({ record, certificate, state }) => {
+    const summary = summarize(certificate.der);
+    if (summary === null) return [];
+    return [{ ...summary, ...limitsOf(certificate), state: state(nowMs), pem: record.pem }];
+  });
+}
+
+/** A certificate's constraints, in the form in which `akamu ca sign` takes them. */
+export function limitsOf(
+  certificate: Certificate,
+): Pick<SubordinateDetails, 'pathLength' | 'nameConstraints' | 'allowsAnyUri'> {
+  const limit = pathLengthLimit(certificate);
+  const [own] = constraintsIn(certificate).map(({ names }) => withoutPlaceholders(names));
+  const { dns = [], ip: networks = [] } = own?.permitted ?? {};
+  const domains = dns
+    .filter((base) => base !== NO_DOMAIN || networks.length === 0)
+    .map((base) => base.replace(/^\./, '*.'));
+  return {
+    pathLength: Number.isFinite(limit) ? limit : null,
+    nameConstraints: [...domains, ...networks],
+    allowsAnyUri: !constrainsUris(certificate),
+  };
+}
+
+export function permittedText({
+  nameConstraints,
+  allowsAnyUri,
+}: Pick<SubordinateDetails, 'nameConstraints' | 'allowsAnyUri'>) {
+  if (nameConstraints.length === 0) return 'any';
+  return [...nameConstraints, ...(allowsAnyUri ? ['any URI'] : [])].join(', ');
 }

@@ -1,6 +1,7 @@
 // The answer to a certificate search: a page of JSON, optionally with a total, or a CSV file.
 // Invariant: the caller's CAs are part of the search, so they apply to every form of the answer.
 
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { Answer } from '../../../api/answer.ts';
 import { MAX_CERTIFICATES, type Page } from '../../../api/find.ts';
 import type { ServerSide } from '../../../api/route.ts';
@@ -16,7 +17,6 @@ import {
 } from '../queries/certificates.ts';
 import { withRequesters } from '../queries/requesters.ts';
 import { similarNames } from '../queries/similar-names.ts';
-import { withCoverageGaps } from './coverage-gaps.ts';
 import type { LostPeriod } from './schemas/certificates.ts';
 
 export interface CertificateList extends Page<CertificateItem> {
@@ -24,6 +24,15 @@ export interface CertificateList extends Page<CertificateItem> {
   readonly total?: Total;
   readonly similarNames?: readonly string[];
   readonly lostPeriods?: readonly LostPeriod[];
+}
+
+/** Why no CRL covers each of these imported certificates, by serial number. Omits the covered ones. */
+type CoverageGaps = (serials: readonly string[]) => Promise<ReadonlyMap<string, string>>;
+
+declare module '../../../api/route.ts' {
+  interface ServerSide {
+    readonly coverageGaps: CoverageGaps;
+  }
 }
 
 /** Members of the query of `GET /admin/certs`. */
@@ -96,4 +105,18 @@ async function download(exporting: Promise<Export>): Promise<Answer> {
     ['Akamu-Truncated', String(file.isTruncated)],
   ] as const;
   return { status: 200, headers, body: file.csv, route: 'admin' };
+}
+
+/** Marks the imported certificates that count as valid, although their old CA may have revoked them. */
+export async function withCoverageGaps<T extends CertificateItem>(
+  items: readonly T[],
+  findGaps: CoverageGaps,
+): Promise<readonly T[]> {
+  const imported = items.filter(({ account, state }) => account === IMPORTED && state === 'valid');
+  if (imported.length === 0) return items;
+  const gaps = await findGaps(imported.map(({ serial }) => serial));
+  return items.map((item) => {
+    const coverageGap = gaps.get(item.serial);
+    return coverageGap === undefined ? item : { ...item, coverageGap };
+  });
 }

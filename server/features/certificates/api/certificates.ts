@@ -13,13 +13,12 @@ import { findAuthority, issuerStandings } from '../../ca/issuers.ts';
 import { showCertificate } from '../queries/certificates.ts';
 import { addressFilter } from '../queries/clients.ts';
 import { findHolder, subjectAccounts } from '../queries/devices.ts';
-import { SharedHitCache } from '../queries/hit-cache.ts';
+import { SharedHitCache } from '../queries/hits.ts';
 import { refuseBareTypes } from '../queries/names.ts';
 import { withRequester } from '../queries/requesters.ts';
 import { findSameHolder } from '../queries/same-holder.ts';
 import { findSameKey } from '../queries/same-key.ts';
-import { LIST_OPTIONS, listCertificates } from './certificate-list.ts';
-import { withCoverageGaps } from './coverage-gaps.ts';
+import { LIST_OPTIONS, listCertificates, withCoverageGaps } from './certificate-list.ts';
 import { CERTIFICATE_QUERY } from './parameters.ts';
 import { CERTIFICATE_DETAILS, CERTIFICATE_LIST, SAME_HOLDER } from './schemas/certificates.ts';
 

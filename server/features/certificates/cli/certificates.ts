@@ -34,15 +34,20 @@ import {
   timeOption,
 } from '../../../cli/search-results.ts';
 import { findServer, note, show } from '../../../cli/server-command.ts';
-import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
 import { CERTIFICATE_QUERY, type Query } from '../api/parameters.ts';
 import { enrollmentText } from '../enrollment-text.ts';
 import type { CertificateDetails, CertificateItem } from '../queries/certificates.ts';
 import { findName } from '../queries/exact-name.ts';
 import { exactNameOption, shownNames } from '../queries/names.ts';
-import { revocationText } from '../recall-text.ts';
+import { revocationText } from '../queries/recalled.ts';
 import { checkNameOptions, warnAboutFilters } from './filters.ts';
-import { certificateNamedBy, fetchCertificate, mayMeanFile, serialFrom } from './serial.ts';
+import {
+  certificateNamedBy,
+  fetchCertificate,
+  mayMeanFile,
+  refuseSubordinate,
+  serialFrom,
+} from './serial.ts';
 
 export const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
 /** Marks the certificates of the nodes' own listeners, which `akamu status` does not count. */

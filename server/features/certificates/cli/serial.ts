@@ -3,7 +3,7 @@
 
 import type { X509Certificate } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
-import { SERIAL_DIGITS, serialOf, serialPrefix } from '../../../../core/lib/serial.ts';
+import { matchSerial, SERIAL_DIGITS, serialOf, serialPrefix } from '../../../../core/lib/serial.ts';
 import { formatTime } from '../../../../core/lib/time.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { OperatorError, unlessThrown } from '../../../../io/operator-error.ts';
@@ -16,7 +16,8 @@ import { printableData, quote, shellWord } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute, ignoring } from '../../../cli/admin-client.ts';
 import { type Context, operatorPath, UsageError } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
-import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
+import { fetchCas } from '../../ca/cli/exposed-keys.ts';
+import { caOption } from '../../ca/next-steps.ts';
 
 /** A file, which is `-` for standard input, or a full serial number. The server may know neither. */
 export type Target = { readonly file: string } | { readonly serial: string };
@@ -164,4 +165,20 @@ function lowestOf(certificates: readonly X509Certificate[]): readonly X509Certif
   return certificates.filter(
     (ca) => !certificates.some((each) => each !== ca && each.checkIssued(ca)),
   );
+}
+
+/** Throws if the text is the serial number of a subordinate CA, or a long enough prefix. */
+export async function refuseSubordinate(server: AdminServer, text: string): Promise<void> {
+  for (const ca of await fetchCas(server)) {
+    const [found] = matchSerial(text, ca.subordinates);
+    if (found === undefined) continue;
+    const { serial, subject, state } = found;
+    const changes =
+      `\nTo renew it: akamu ca sign CSR${caOption(ca)} --replaces ${serial}` +
+      `\nTo revoke it with the root key: akamu ca root-list${caOption(ca)} --revoke ${serial}`;
+    throw new AdminFailure(
+      `${serial} is the ${state} subordinate CA ${quote(subject)}\n` +
+        `To see it: akamu ca show${caOption(ca)}${state === 'revoked' ? '' : changes}`,
+    );
+  }
 }

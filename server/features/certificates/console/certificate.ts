@@ -23,14 +23,18 @@ import type { CaList } from '../../ca/api/authorities.ts';
 import { renewalDialogs } from '../manual/dialogs.ts';
 import type { CertificateDetails } from '../queries/certificates.ts';
 import { shownNames } from '../queries/names.ts';
-import type { CertificateRecall } from '../queries/recalled.ts';
+import { type CertificateRecall, revocationText } from '../queries/recalled.ts';
 import type { SameHolder } from '../queries/same-holder.ts';
 import { withoutSameKey } from '../queries/same-key.ts';
-import { revocationText } from '../recall-text.ts';
 import { statusBadge } from './certificates.ts';
 import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
-import { renderHolderNotes, renderSameHolder, renderSharedName } from './same-holder.ts';
-import { renderSameKey, sameKeyNotice } from './same-key.ts';
+import {
+  renderHolderNotes,
+  renderSameHolder,
+  renderSameKey,
+  renderSharedName,
+  sameKeyNotice,
+} from './same-holder.ts';
 import { addressDialog, holderDialog, keyDialog, REASONS } from './selection-dialogs.ts';
 
 export function certificatePage(

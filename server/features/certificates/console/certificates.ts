@@ -30,8 +30,8 @@ import { MAX_EXPORTED } from '../queries/certificate-export.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
 import { matchesFirst } from '../queries/exact-name.ts';
 import { shownNames } from '../queries/names.ts';
+import { revocationText } from '../queries/recalled.ts';
 import { CERTIFICATE_STATE_FILTERS, MISSED_DAYS, RECALL_PROGRESS } from '../queries/states.ts';
-import { revocationText } from '../recall-text.ts';
 import { renderRequester } from './requester.ts';
 import { hasFilter, searchDialogs } from './selection-dialogs.ts';
 

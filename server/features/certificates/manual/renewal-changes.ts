@@ -9,7 +9,7 @@ import { findExtension } from '../../../../io/pki/x509/extension-reader.ts';
 import { extensionItems } from '../../../../io/pki/x509/field-items.ts';
 import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import type { LeafPolicy } from '../../../ca/leaves/leaf-policy.ts';
-import type { LeafContents } from '../../../ca/leaves/manual-leaf.ts';
+import type { LeafContents } from '../../../ca/leaves/manual-names.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import type { Renewed } from './request.ts';
 import type { Previewed } from './schemas.ts';

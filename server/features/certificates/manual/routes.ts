@@ -16,13 +16,17 @@ import { BadRequest, optionalFlag, optionalText } from '../../../api/shape.ts';
 import { newKey, passwordError, toPkcs12 } from '../../../ca/leaves/key-bundle.ts';
 import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../../../ca/leaves/key-formats.ts';
 import { policyFor } from '../../../ca/leaves/leaf-policy.ts';
-import { describeLeaf, type LeafContents } from '../../../ca/leaves/manual-leaf.ts';
+import { describeLeaf, type LeafContents } from '../../../ca/leaves/manual-names.ts';
 import { planLeaf } from '../../../ca/profile.ts';
 import { type Authorities, findAuthority } from '../../ca/issuers.ts';
 import { renewalChanges, staysWithCa } from './renewal-changes.ts';
 import { type ManualBody, type Signing, signingFor } from './request.ts';
-import type { Signed } from './schemas.ts';
-import { CREATED_CERTIFICATE, PREVIEWED_CERTIFICATE, SIGNED_CERTIFICATE } from './schemas.ts';
+import {
+  CREATED_CERTIFICATE,
+  PREVIEWED_CERTIFICATE,
+  SIGNED_CERTIFICATE,
+  type Signed,
+} from './schemas.ts';
 
 type Described<T> = Omit<T, 'commonName' | 'subjectFrom' | 'terms'> &
   LeafContents &

@@ -6,7 +6,7 @@ import { CAROL, WEB } from '../../../../core/testing/holder-spec.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { replacedAmong } from '../../revocation/queries.ts';
 import { type CertificateSearch, findCertificates } from './certificates.ts';
-import { SharedHitCache } from './hit-cache.ts';
+import { SharedHitCache } from './hits.ts';
 import { countAll } from './statistics.ts';
 import {
   counting,

@@ -24,8 +24,7 @@ import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { hasTerm, loadRecords, paddedChunks } from '../../../api/find.ts';
-import type { HitCache } from './hit-cache.ts';
-import { allWithTerms, type Hit, latestWithTerms } from './hits.ts';
+import { allWithTerms, type Hit, type HitCache, latestWithTerms } from './hits.ts';
 
 /** One name of a certificate, which needs a successor. */
 interface Need {

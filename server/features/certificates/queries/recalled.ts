@@ -1,4 +1,4 @@
-// Finds the recalls that certificates are still subject to.
+// Finds and describes the recalls that certificates are still subject to.
 // Invariant: it reads one record for each recall, and none if no certificate is recalled.
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
@@ -14,6 +14,7 @@ import {
   certificateSpec,
   certificateStanding,
 } from '../../../../core/features/acme/records/records.ts';
+import { formatDate } from '../../../../io/printable.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { loadRecords } from '../../../api/find.ts';
 import type { Infer } from '../../../api/schema.ts';
@@ -44,4 +45,16 @@ function describe(record: StoredRecord): CertificateRecall {
     revokeMs: dueMs < certificateSpec(record).notAfterMs ? dueMs : null,
     awaitsReplacement: revokesReplaced === true && replacedMsOf(record) === undefined,
   };
+}
+
+/** Such as `to be revoked on 2027-01-31`. */
+export function revocationText(
+  { revokeMs, awaitsReplacement }: CertificateRecall,
+  format: (ms: number) => string = formatDate,
+): string {
+  const when = [
+    ...(awaitsReplacement ? ['once replaced'] : []),
+    ...(revokeMs === null ? [] : [`on ${format(revokeMs)}`]),
+  ];
+  return when.length === 0 ? 'no revocation scheduled' : `to be revoked ${when.join(' or ')}`;
 }

@@ -19,8 +19,14 @@ import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { LONG_LIST, loadRecords, paddedChunks, placeholders, type Sql } from '../../../api/find.ts';
-import { HitCache } from './hit-cache.ts';
-import { allWithTerms, type Hit, type HitQuery, latestWithTerms, queryHits } from './hits.ts';
+import {
+  allWithTerms,
+  type Hit,
+  HitCache,
+  type HitQuery,
+  latestWithTerms,
+  queryHits,
+} from './hits.ts';
 import { HolderRenewals } from './holder-renewals.ts';
 import type { Named } from './names.ts';
 

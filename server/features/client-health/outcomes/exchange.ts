@@ -5,6 +5,8 @@
 import { hash } from 'node:crypto';
 import { isJsonObject, type Json, parseJson } from '../../../../core/lib/json.ts';
 import type { Sender } from '../../../../core/lib/sender.ts';
+import type { Log } from '../../../../io/log.ts';
+import type { Metrics } from '../../../../io/metrics.ts';
 import type { Config } from '../../../config/config.ts';
 import { clientAddress, describeSender, rateLimitKey } from '../../../http/client-address.ts';
 import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
@@ -145,4 +147,20 @@ function textOf(value: Json | undefined): string | undefined {
 
 function member(object: Json | undefined, name: string): Json | undefined {
   return isJsonObject(object) ? object[name] : undefined;
+}
+
+/** Also logs why a request was rejected, because some clients do not show the error. */
+export function countRequest(
+  metrics: Metrics,
+  log: Log,
+  exchange: Exchange,
+  seconds: number,
+): void {
+  const { route, status, target, error } = exchange;
+  metrics.increment('akamu_http_requests_total', { route, status: String(status) });
+  metrics.observe('akamu_http_request_seconds', seconds);
+  if (!error?.problem) return;
+  const { problem, detail } = error;
+  metrics.increment('akamu_acme_problems_total', { type: problem });
+  log.debug('acme', 'request rejected', { path: target, problem, detail });
 }

@@ -6,7 +6,7 @@ import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Log } from '../../../../io/log.ts';
 import { PeerLog } from '../../../../io/peer/peer-log.ts';
 import { send } from '../../../http/server.ts';
-import { estExchange } from '../exchange.ts';
+import { estExchange } from '../est.ts';
 import { errorResponse } from '../response.ts';
 import { BUSY, finish, type Login, type Outcome, start } from './flow.ts';
 import { type Failure, failurePage } from './pages.ts';

@@ -12,9 +12,8 @@ import { logIdOf, trustAnchorName } from '../../../../core/features/issuance-log
 import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import type { LogAuthority } from '../authority-certificate.ts';
-import { type Checkpoint, readCheckpoint } from '../checkpoint.ts';
 import { namesCosigner, signedAt } from '../cosignature.ts';
-import { readNote } from '../note.ts';
+import { type Checkpoint, readCheckpoint, readNote } from '../note.ts';
 import { readBundle, type TileName, tilePath, tileWidthAt } from '../resources.ts';
 import { LogError } from './errors.ts';
 import { type AuditState, edgeHash } from './saved-state.ts';

@@ -12,8 +12,7 @@ import { decodeText } from '../../../../io/files/operator-file.ts';
 import { replaceFiles } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
-import { readCheckpoint } from '../checkpoint.ts';
-import { readNote } from '../note.ts';
+import { readCheckpoint, readNote } from '../note.ts';
 import { tileWidthAt } from '../resources.ts';
 
 export interface AuditState {

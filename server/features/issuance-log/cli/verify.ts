@@ -2,6 +2,7 @@
 // saved only after a successful audit; a failure prints what to do and exits with 1. Never here:
 // the verification itself (server/features/issuance-log/auditor/audit.ts).
 
+import { resolve } from 'node:path';
 import { entryHash } from '../../../../core/features/issuance-log/tree-hash.ts';
 import { logIdOf, trustAnchorName } from '../../../../core/features/issuance-log/trust-anchor.ts';
 import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
@@ -14,7 +15,7 @@ import { attempt, explainReading } from '../../../../io/pki/x509/refusal.ts';
 import { shellWord, truncateList } from '../../../../io/printable.ts';
 import { readCertFile } from '../../../ca/files/read.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
-import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import { type Context, type OptionValues, operatorPath, textOption } from '../../../cli/command.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import {
   type AuditOptions,
@@ -26,9 +27,9 @@ import { WantedEntries } from '../auditor/entry-search.ts';
 import { LogError } from '../auditor/errors.ts';
 import { type AuditState, readAuditState, writeAuditState } from '../auditor/saved-state.ts';
 import { openSource } from '../auditor/source.ts';
+import { type LogAuthority, readLogAuthority } from '../authority-certificate.ts';
 import { entriesFor } from '../certificate-proof.ts';
 import type { KnownCertificate } from '../schemas.ts';
-import { anchorFile, readAnchor } from './anchor.ts';
 
 interface Verified {
   readonly log: string;
@@ -53,6 +54,8 @@ const MAX_REPORTED = 100;
 const GRACE_INTERVALS = 2;
 /** Certificates are backdated by an hour. */
 const GRACE_MS = 3_600_000 + 300_000;
+
+const USUAL = 'log-anchor.pem';
 
 export async function verifyLog(values: OptionValues, context: Context): Promise<void> {
   const config = values.has('config') ? await findServer(values, context) : undefined;
@@ -225,4 +228,26 @@ function withEvidence(error: unknown, file: string): unknown {
   if (!(error instanceof LogError) || error.evidence === undefined) return error;
   replaceFiles({ path: file, content: error.evidence, mayTakeOver: true });
   return new OperatorError(withSuffix(error, `; the conflicting checkpoint was saved to ${file}`));
+}
+
+function anchorFile(values: OptionValues, context: Context): string {
+  return textOption(values, 'anchor') ?? operatorPath(context, USUAL);
+}
+
+/** The anchor never comes from the log itself. Throws an OperatorError that says how to get one. */
+function readAnchor(file: string): LogAuthority {
+  const certificate = readCertFile('the anchor', file)?.certificates[0];
+  if (certificate === undefined) {
+    const lines = [
+      `${resolve(file)} does not exist.`,
+      "Get the log's trust anchor certificate from the CA's operators.",
+      'It is served at /ca/log/anchor, and the server logs its fingerprint at every',
+      'start (mtc: opened). Compare that with the fingerprint of your copy:',
+      `  openssl x509 -noout -fingerprint -sha256 -in ${shellWord(file)}`,
+    ];
+    throw new OperatorError(lines.join('\n'));
+  }
+  const reading = readLogAuthority(certificate.der);
+  if (reading.ok) return reading.value;
+  throw new OperatorError(withContext(file, explainReading(reading)));
 }

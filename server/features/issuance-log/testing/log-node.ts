@@ -27,7 +27,7 @@ import { send } from '../../../http/server.ts';
 import { ROUTES } from '../../../routes.ts';
 import { certificateSource } from '../../certificates/queries/issued.ts';
 import { entryOf } from '../certificate-proof.ts';
-import { withLog } from '../route.ts';
+import { withLog } from '../endpoints.ts';
 import { ServedLog } from './served-log.ts';
 
 const NO_SEARCHES = new ReaderOnDemand('sqlite', () =>

@@ -7,7 +7,6 @@ import { logIdOf, trustAnchorName } from '../../../../core/features/issuance-log
 import { equalBytes, fromBase64, toBase64 } from '../../../../core/lib/bytes.ts';
 import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
-import { type Checkpoint, readCheckpoint } from '../checkpoint.ts';
 import {
   type Cosigner,
   keyIdOf,
@@ -16,7 +15,7 @@ import {
   signCheckpoint,
   signedAt,
 } from '../cosignature.ts';
-import { readNote, signatureLine } from '../note.ts';
+import { type Checkpoint, readCheckpoint, readNote, signatureLine } from '../note.ts';
 
 export class Witness {
   readonly cosigner: SigningCosigner;

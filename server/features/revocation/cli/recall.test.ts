@@ -16,7 +16,7 @@ import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { adminConfig, type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
-import { isWithdrawn } from '../own-revocation.ts';
+import { isWithdrawn } from '../revocation-cache.ts';
 import { runRecallJob } from '../testing/commands.ts';
 
 const HOUR_MS = 3_600_000;

@@ -18,9 +18,8 @@ import {
   NOW,
   onEachDatabase,
 } from '../../certificates/queries/testing/databases.ts';
-import { coverageCheck } from './check.ts';
-import { ImportChecksum } from './checksum.ts';
-import { CoverageSearch, findRevokedSerials } from './queries.ts';
+import { coverageCheck } from '../checks.ts';
+import { CoverageSearch, findRevokedSerials, ImportChecksum } from './queries.ts';
 
 const search = new CoverageSearch();
 const check = coverageCheck(new ImportChecksum());

@@ -9,6 +9,7 @@ import {
   revocationBy,
   revokingIssuers,
 } from '../../../../core/features/acme/records/revoked-serial.ts';
+import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
 import { ARCHIVED, IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { type Coverage, IssuerEvidence } from '../../../../core/features/revocation/coverage.ts';
 import { IMPORT_EVIDENCE } from '../../../../core/features/revocation/evidence.ts';
@@ -188,4 +189,20 @@ export async function findRevokedSerials(
   });
   const next = records.length === limit ? formatCursor({ atMs: 0, id: serials.at(-1)! }) : null;
   return { items, next };
+}
+
+/** Changes when a certificate is imported, revoked or deleted, but not for those that Akamu issues. */
+export class ImportChecksum {
+  readonly #cache = new QueryCache<string>([CERTIFICATE]);
+
+  read(node: ChangeSource, reader: Reader): Promise<string> {
+    return this.#cache.read(node, {}, (previous) => previous ?? queryChecksum(reader));
+  }
+}
+
+async function queryChecksum(reader: Reader): Promise<string> {
+  const sql = `SELECT count(*), sum(i.at_ms % 1000003), count(r.id) FROM search_terms i
+    LEFT JOIN search_terms r ON r.term = ? AND r.at_ms = i.at_ms AND r.id = i.id WHERE i.term = ?`;
+  const [sums = []] = await reader.rows(sql, [TERMS.revoked, TERMS.account + IMPORTED]);
+  return sums.join(' ');
 }

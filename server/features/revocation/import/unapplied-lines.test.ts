@@ -11,7 +11,7 @@ import {
   NOW,
   onEachDatabase,
 } from '../../certificates/queries/testing/databases.ts';
-import { ImportChecksum } from './checksum.ts';
+import { ImportChecksum } from './queries.ts';
 import { findUnappliedLines, indexCheck } from './unapplied-lines.ts';
 
 const check = indexCheck(new ImportChecksum());

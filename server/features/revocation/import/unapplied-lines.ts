@@ -27,10 +27,10 @@ import { type Check, check } from '../../../health/check.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import { findName } from '../../certificates/queries/exact-name.ts';
-import type { ImportChecksum } from './checksum.ts';
 import { lineProblem } from './contract.ts';
 import { subjectNames } from './index-file.ts';
 import { casByIssuer } from './issuers.ts';
+import type { ImportChecksum } from './queries.ts';
 import type { IndexLineItem } from './schemas.ts';
 
 const SCAN_PAGE = 1000;

@@ -1,7 +1,7 @@
 // Response schemas for certificates.
 
 import * as s from '../../../../api/schema.ts';
-import { X509_MEMBERS } from '../../../ca/api/x509-schemas.ts';
+import { X509_MEMBERS } from '../../../ca/api/schemas.ts';
 import { CERTIFICATE_STATES } from '../../queries/states.ts';
 import { CLIENT, ENROLLED, ENROLLMENT, PERSON, REQUESTER, WORKLOAD } from './accounts.ts';
 
