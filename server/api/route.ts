@@ -153,7 +153,7 @@ type ParamsOf<Path extends string> = Path extends `${string}{${infer Name}}${inf
   ? Name | ParamsOf<Rest>
   : never;
 
-/** Each file of routes that the CLI calls adds its list here, by declaration merging. */
+/** Each list of routes that the CLI calls is added here, by declaration merging. */
 // biome-ignore lint/suspicious/noEmptyInterface: the features fill it
 export interface RouteLists {}
 

@@ -8,6 +8,9 @@ import { BadRequest } from '../../api/shape.ts';
 import type { AnswerReading } from './validate/mail-reply.ts';
 
 declare module '../../api/route.ts' {
+  interface RouteLists {
+    mail: typeof MAIL_ROUTES;
+  }
   interface ServerSide {
     /** Parses and verifies a reply to a challenge email. */
     readonly readMailAnswer: (mail: Uint8Array) => Promise<AnswerReading>;
@@ -22,12 +25,6 @@ const MAIL_REPLY_RESULT = s.object('MailReplyResult', 'The email was processed.'
   proven: s.flag('True if the email address is now validated.'),
   detail: s.text('Explanation of the result.'),
 });
-
-declare module '../../api/route.ts' {
-  interface RouteLists {
-    mail: typeof MAIL_ROUTES;
-  }
-}
 
 export const MAIL_ROUTES = [
   route({

@@ -3,6 +3,15 @@
 import type { Feature } from '../../feature.ts';
 import { CA_COMMANDS } from './commands.ts';
 
+declare module '../../api/route.ts' {
+  interface RouteLists {
+    authority: typeof import('./api/authorities.ts').AUTHORITY_ROUTES;
+    ca: typeof import('./api/files.ts').CA_ROUTES;
+    subordinate: typeof import('./subordinates/routes.ts').SUBORDINATE_ROUTES;
+    keyExport: typeof import('./key-export.ts').KEY_EXPORT_ROUTES;
+  }
+}
+
 export const caFeature: Feature = {
   name: 'ca',
   checks: async () => [

@@ -24,12 +24,6 @@ const exportEvent = defineEvents({
   ),
 });
 
-declare module '../../api/route.ts' {
-  interface RouteLists {
-    keyExport: typeof KEY_EXPORT_ROUTES;
-  }
-}
-
 export const KEY_EXPORT_ROUTES = [
   route({
     method: 'POST',

@@ -3,6 +3,15 @@
 import type { Feature } from '../../feature.ts';
 import { CERTIFICATE_COMMANDS } from './commands.ts';
 
+declare module '../../api/route.ts' {
+  interface RouteLists {
+    certificate: typeof import('./api/certificates.ts').CERTIFICATE_ROUTES;
+    manual: typeof import('./manual/routes.ts').MANUAL_ROUTES;
+    account: typeof import('./api/accounts.ts').ACCOUNT_ROUTES;
+    order: typeof import('./api/orders.ts').ORDER_ROUTES;
+  }
+}
+
 export const certificatesFeature: Feature = {
   name: 'certificates',
   checks: async () => [

@@ -32,6 +32,9 @@ import {
 } from './schemas.ts';
 
 declare module '../../api/route.ts' {
+  interface RouteLists {
+    log: typeof LOG_ROUTES;
+  }
   interface ServerSide {
     readonly cosigners: () => readonly CosignerStatus[];
     readonly certificates: IssuedCertificates;
@@ -53,12 +56,6 @@ const PAGE = 500;
 const SHOWN = 20;
 const NOT_SEARCHED = { certificates: null, isTruncated: false };
 const NO_LOG = refusal('not_enabled', 'this node has no issuance log', 'set [mtc] enabled = true');
-
-declare module '../../api/route.ts' {
-  interface RouteLists {
-    log: typeof LOG_ROUTES;
-  }
-}
 
 export const LOG_ROUTES = [
   route({

@@ -3,6 +3,14 @@
 import type { Feature } from '../../feature.ts';
 import { REVOCATION_COMMANDS } from './commands.ts';
 
+declare module '../../api/route.ts' {
+  interface RouteLists {
+    revoke: typeof import('./revoke-routes.ts').REVOKE_ROUTES;
+    recall: typeof import('./routes.ts').RECALL_ROUTES;
+    import: typeof import('./import/routes.ts').IMPORT_ROUTES;
+  }
+}
+
 export const revocationFeature: Feature = {
   name: 'revocation',
   jobs: async ({ reader }) => [

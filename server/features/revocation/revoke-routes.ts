@@ -33,12 +33,6 @@ const REVOCATION_BODY = {
   },
 } as const;
 
-declare module '../../api/route.ts' {
-  interface RouteLists {
-    revoke: typeof REVOKE_ROUTES;
-  }
-}
-
 export const REVOKE_ROUTES = [
   route({
     method: 'POST',

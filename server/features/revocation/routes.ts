@@ -11,12 +11,6 @@ import { optionalFlag, optionalText } from '../../api/shape.ts';
 import { type Cursor, findRecalls, isRecall, recalledAfter } from './queries.ts';
 import { ENDED_RECALL, RECALLS, STARTED_RECALL } from './schemas.ts';
 
-declare module '../../api/route.ts' {
-  interface RouteLists {
-    recall: typeof RECALL_ROUTES;
-  }
-}
-
 export const RECALL_ROUTES = [
   route({
     method: 'GET',

@@ -9,12 +9,6 @@ import { CA, CAS } from './schemas.ts';
 
 export type CaList = Infer<typeof CAS>;
 
-declare module '../../../api/route.ts' {
-  interface RouteLists {
-    authority: typeof AUTHORITY_ROUTES;
-  }
-}
-
 export const AUTHORITY_ROUTES = [
   route({
     method: 'GET',

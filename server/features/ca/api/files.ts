@@ -21,12 +21,6 @@ import { decodeOwner } from '../stored-format.ts';
 import type { CaWatch } from '../watch.ts';
 import { ADDED_CA_FILE, CA_FILES, CA_STATE, CA_WITHDRAWAL } from './schemas.ts';
 
-declare module '../../../api/route.ts' {
-  interface RouteLists {
-    ca: typeof CA_ROUTES;
-  }
-}
-
 /** Enough for the largest CRL. */
 const MAX_PEM_LENGTH = 1.5 * MAX_PARENT_CRL_BYTES;
 

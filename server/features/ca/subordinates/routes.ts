@@ -20,12 +20,6 @@ import { unknownCa } from '../api/files.ts';
 import { readRequest, requestError, type SubordinateRequest } from './request.ts';
 import { findSubordinate, successionOf } from './succession.ts';
 
-declare module '../../../api/route.ts' {
-  interface RouteLists {
-    subordinate: typeof SUBORDINATE_ROUTES;
-  }
-}
-
 const MAX_PEM_LENGTH = 65_536;
 const EXAMPLE_SERIAL = '5f3a9c0e71b2';
 const REPLACES = optionalText(

@@ -27,12 +27,6 @@ import {
 
 const SECRET_BYTES = 32;
 
-declare module '../../../api/route.ts' {
-  interface RouteLists {
-    account: typeof ACCOUNT_ROUTES;
-  }
-}
-
 export const ACCOUNT_ROUTES = [
   route({
     method: 'GET',

@@ -24,12 +24,6 @@ import { CERTIFICATE_DETAILS, CERTIFICATE_LIST, SAME_HOLDER } from './schemas/ce
 
 const UNKNOWN = 'certificate not found';
 
-declare module '../../../api/route.ts' {
-  interface RouteLists {
-    certificate: typeof CERTIFICATE_ROUTES;
-  }
-}
-
 export const CERTIFICATE_ROUTES = [
   route({
     method: 'GET',

@@ -9,12 +9,6 @@ import { withRequester, withRequesters } from '../queries/requesters.ts';
 import { ORDER_QUERY } from './parameters.ts';
 import { ORDER_DETAILS, ORDER_PAGE } from './schemas/orders.ts';
 
-declare module '../../../api/route.ts' {
-  interface RouteLists {
-    order: typeof ORDER_ROUTES;
-  }
-}
-
 export const ORDER_ROUTES = [
   route({
     method: 'GET',

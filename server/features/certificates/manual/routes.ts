@@ -96,12 +96,6 @@ const NEW_KEY = {
   },
 } as const;
 
-declare module '../../../api/route.ts' {
-  interface RouteLists {
-    manual: typeof MANUAL_ROUTES;
-  }
-}
-
 export const MANUAL_ROUTES = [
   route({
     ...ACCESS,

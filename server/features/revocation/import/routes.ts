@@ -30,12 +30,6 @@ import { importCrlEntries, importPage } from './store.ts';
 import { findUnappliedLines } from './unapplied-lines.ts';
 import { type Unchanged, verifyCertificate, verifyCrl } from './verify.ts';
 
-declare module '../../../api/route.ts' {
-  interface RouteLists {
-    import: typeof IMPORT_ROUTES;
-  }
-}
-
 const NO_ENTRIES = { results: [], next: null };
 const DRY_RUN = optionalFlag(true, 'Report what would happen, and change nothing.');
 
