@@ -41,6 +41,16 @@ const OUTPUT: Option = {
   doc: 'Only write the new chain to FILE, for use as cert_file.',
 };
 
+export const CHAIN_OUT: Option = {
+  name: 'out',
+  short: 'o',
+  value: 'FILE',
+  writes: 'always',
+  doc: 'Write the certificate chain to FILE.',
+};
+const SIGNING_OPTIONS = [SERVER_CONFIG, CA_OPTION, ROOT_KEY, ROOT_PASSWORD];
+const PLAN_OPTIONS = [JSON_OPTION, DRY_RUN, YES];
+
 export const CA_COMMANDS: readonly Command[] = [
   {
     words: ['ca', 'show'],
@@ -63,10 +73,7 @@ export const CA_COMMANDS: readonly Command[] = [
       'is updated instead.',
     ],
     options: [
-      SERVER_CONFIG,
-      CA_OPTION,
-      ROOT_KEY,
-      ROOT_PASSWORD,
+      ...SIGNING_OPTIONS,
       {
         name: 'new-key',
         doc: 'Also change the key: to the last of next_key_files, or else to one that replicates.',
@@ -77,9 +84,7 @@ export const CA_COMMANDS: readonly Command[] = [
         doc: 'Also extend the root certificate, even if another tool created it.',
       },
       OUTPUT,
-      JSON_OPTION,
-      DRY_RUN,
-      YES,
+      ...PLAN_OPTIONS,
     ],
     run: lazy(async () => (await import('./cli/renewal.ts')).renewCa),
   },
@@ -123,9 +128,7 @@ export const CA_COMMANDS: readonly Command[] = [
       { name: 'new-root', doc: 'Accept a chain to another root, which all clients must trust.' },
       DELAY,
       OUTPUT,
-      JSON_OPTION,
-      DRY_RUN,
-      YES,
+      ...PLAN_OPTIONS,
     ],
     run: lazy(async () => (await import('./cli/import.ts')).importCa),
   },
@@ -138,10 +141,7 @@ export const CA_COMMANDS: readonly Command[] = [
       '`akamu ca switch-root`.',
     ],
     options: [
-      SERVER_CONFIG,
-      CA_OPTION,
-      ROOT_KEY,
-      ROOT_PASSWORD,
+      ...SIGNING_OPTIONS,
       {
         name: 'new-root-key',
         value: 'FILE',
@@ -155,9 +155,7 @@ export const CA_COMMANDS: readonly Command[] = [
         doc: 'File with the password of the new root key. Default: that of the old one.',
       },
       DELAY,
-      JSON_OPTION,
-      DRY_RUN,
-      YES,
+      ...PLAN_OPTIONS,
     ],
     run: lazy(async () => (await import('./cli/renewal.ts')).createRoot),
   },
@@ -172,9 +170,7 @@ export const CA_COMMANDS: readonly Command[] = [
       SERVER_CONFIG,
       CA_OPTION,
       { name: 'back', doc: 'Make the cross-signed chain the default again.' },
-      JSON_OPTION,
-      DRY_RUN,
-      YES,
+      ...PLAN_OPTIONS,
     ],
     run: lazy(async () => (await import('./cli/renewal.ts')).changeRoot),
   },
@@ -185,7 +181,7 @@ export const CA_COMMANDS: readonly Command[] = [
       "Run it after `akamu ca switch-root`, with the old root's key. That root permanently revokes",
       'itself and its intermediates, and ARI tells clients to renew their certificates.',
     ],
-    options: [SERVER_CONFIG, CA_OPTION, ROOT_KEY, ROOT_PASSWORD, JSON_OPTION, DRY_RUN, YES],
+    options: [...SIGNING_OPTIONS, ...PLAN_OPTIONS],
     run: lazy(async () => (await import('./cli/root-crl.ts')).retireRoot),
   },
   {
@@ -198,10 +194,7 @@ export const CA_COMMANDS: readonly Command[] = [
     ],
     argument: { name: 'CSR', doc: 'File with the CSR in PEM or DER, or - for standard input.' },
     options: [
-      SERVER_CONFIG,
-      CA_OPTION,
-      ROOT_KEY,
-      ROOT_PASSWORD,
+      ...SIGNING_OPTIONS,
       {
         name: 'name-constraints',
         value: 'LIST',
@@ -226,17 +219,9 @@ export const CA_COMMANDS: readonly Command[] = [
         value: 'COUNT',
         doc: 'How many CAs may follow it in a chain. Default: 0.',
       },
-      {
-        name: 'out',
-        short: 'o',
-        value: 'FILE',
-        writes: 'always',
-        doc: 'Write the certificate chain to FILE.',
-      },
+      CHAIN_OUT,
       { name: 'force', doc: 'Overwrite an existing file.' },
-      JSON_OPTION,
-      DRY_RUN,
-      YES,
+      ...PLAN_OPTIONS,
     ],
     run: lazy(async () => (await import('./cli/sign.ts')).signSubordinate),
   },
@@ -268,10 +253,7 @@ export const CA_COMMANDS: readonly Command[] = [
       'use `akamu revoke`. The root key never leaves this process. All nodes serve the new CRL.',
     ],
     options: [
-      SERVER_CONFIG,
-      CA_OPTION,
-      ROOT_KEY,
-      ROOT_PASSWORD,
+      ...SIGNING_OPTIONS,
       {
         name: 'revoke',
         value: 'SERIAL',

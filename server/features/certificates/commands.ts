@@ -5,6 +5,7 @@ import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../../ca/leaves/key-formats.ts';
 import { type Command, lazy, type Option } from '../../cli/command.ts';
 import { JSON_OPTION, LIMIT, SERVER_OPTIONS, YES } from '../../cli/options.ts';
 import { routeOptions } from '../../cli/route-options.ts';
+import { CHAIN_OUT } from '../ca/commands.ts';
 import { ACCOUNT_QUERY, CERTIFICATE_QUERY, EAB_KEY_BODY, ORDER_QUERY } from './api/parameters.ts';
 
 export const CERTIFICATE_FILTERS: readonly Option[] = [
@@ -72,13 +73,7 @@ function keyOptions(defaultType: string): readonly Option[] {
       choices: KEY_TYPES,
       doc: `One of ${KEY_TYPES.join(', ')}. Default: ${defaultType}.`,
     },
-    {
-      name: 'out',
-      short: 'o',
-      value: 'FILE',
-      writes: 'always',
-      doc: 'File for the certificate chain or PKCS#12.',
-    },
+    { ...CHAIN_OUT, doc: 'File for the certificate chain or PKCS#12.' },
     {
       name: 'key-out',
       value: 'FILE',
@@ -133,13 +128,7 @@ export const CERTIFICATE_COMMANDS: readonly Command[] = [
       COMMON_NAME,
       { name: 'replace-names', doc: 'Certify only --name and --common-name.' },
       DRY_RUN,
-      {
-        name: 'out',
-        short: 'o',
-        value: 'FILE',
-        writes: 'always',
-        doc: 'Write the certificate chain to FILE.',
-      },
+      CHAIN_OUT,
       ...ISSUER_OPTIONS,
       ...MANUAL_OPTIONS,
     ],

@@ -9,21 +9,17 @@ import { LOG_DESTINATION } from '../issuance-log/settings.ts';
 const DESTINATIONS = ['smtp', 'webhook', 'syslog', LOG_DESTINATION, 'peers', 'oidc'] as const;
 export type Destination = (typeof DESTINATIONS)[number];
 
+const OPTIONAL_FILE = { type: 'text', scope: 'node', format: 'path', optional: true } as const;
+
 const OUTBOUND = {
   cert_file: {
-    type: 'text',
-    scope: 'node',
-    format: 'path',
-    optional: true,
+    ...OPTIONAL_FILE,
     example: '/etc/akamu/client.pem',
     doc: 'Client certificate chain to present to servers that request one.',
     breaks: 'If unset, Akamu issues and renews its own certificate for the host in base_url.',
   },
   key_file: {
-    type: 'text',
-    scope: 'node',
-    format: 'path',
-    optional: true,
+    ...OPTIONAL_FILE,
     example: '/etc/akamu/client-key.pem',
     doc: 'Private key for cert_file.',
   },

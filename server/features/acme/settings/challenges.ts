@@ -5,9 +5,19 @@ import type { Config } from '../../../config/config.ts';
 import { ALLOWLIST } from '../../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import { required, type Violation } from '../../../config/violation.ts';
+import { COUNT } from './policy.ts';
 import { MAIL_LIMIT } from './restrictions.ts';
 
 /** The roots are compared between nodes by the certificates in the files, not by their paths. */
+const ROOT_FILES = {
+  type: 'texts',
+  scope: 'cluster',
+  format: 'path',
+  min: 0,
+  max: 100,
+  default: [],
+} as const;
+
 const ATTESTATION = {
   devices: {
     type: 'texts',
@@ -31,38 +41,26 @@ const ATTESTATION = {
     doc: "If devices is empty, let any genuine device get a certificate, even a stranger's.",
   },
   apple_roots: {
-    type: 'texts',
-    scope: 'cluster',
-    format: 'path',
-    min: 0,
-    max: 100,
-    default: [],
+    ...ROOT_FILES,
     example: ['/etc/akamu/apple-enterprise-attestation-root.pem'],
     doc:
       'Apple attestation root certificates, for Macs, iPhones and other devices with an ACME ' +
       'payload.',
   },
   step_roots: {
-    type: 'texts',
-    scope: 'cluster',
-    format: 'path',
-    min: 0,
-    max: 100,
-    default: [],
+    ...ROOT_FILES,
     example: ['/etc/akamu/yubico-piv-ca-1.pem'],
     doc: 'Root certificates for the "step" format, which Smallstep\'s client uses for YubiKeys.',
   },
   tpm_roots: {
-    type: 'texts',
-    scope: 'cluster',
-    format: 'path',
-    min: 0,
-    max: 100,
-    default: [],
+    ...ROOT_FILES,
     example: ['/etc/akamu/attestation-ca.pem'],
     doc: 'Root certificates of the CA that certifies your TPM attestation keys.',
   },
 } satisfies SettingTable;
+
+const ADDRESS = { type: 'text', scope: 'cluster', format: 'mail-address', optional: true } as const;
+const HOURLY_MAILS = { ...COUNT, restricts: MAIL_LIMIT } as const;
 
 const EMAIL_CHALLENGE = {
   domains: {
@@ -80,20 +78,14 @@ const EMAIL_CHALLENGE = {
       'Any account that may order can trigger a challenge email to any address in these domains.',
   },
   from_address: {
-    type: 'text',
-    scope: 'cluster',
-    format: 'mail-address',
-    optional: true,
+    ...ADDRESS,
     example: 'acme@example.com',
     doc: 'Sender of challenge emails. Your mail server must sign them with DKIM.',
     breaks:
       'Email clients ignore challenges from any sender other than the one announced over ACME.',
   },
   reply_to: {
-    type: 'text',
-    scope: 'cluster',
-    format: 'mail-address',
-    optional: true,
+    ...ADDRESS,
     example: 'acme-answers@example.com',
     doc: 'Address for replies, if different from from_address.',
     breaks:
@@ -123,22 +115,14 @@ const EMAIL_CHALLENGE = {
     breaks: 'The server must strip that header from incoming email, or anyone can forge a reply.',
   },
   mails_per_mailbox: {
-    type: 'integer',
-    scope: 'cluster',
-    restricts: MAIL_LIMIT,
-    unit: 'count',
-    min: 1,
+    ...HOURLY_MAILS,
     max: 1000,
     default: 5,
     doc: 'Maximum challenge emails per recipient per hour, across all accounts.',
     breaks: 'This stops clients from flooding a mailbox.',
   },
   mails_per_account: {
-    type: 'integer',
-    scope: 'cluster',
-    restricts: MAIL_LIMIT,
-    unit: 'count',
-    min: 1,
+    ...HOURLY_MAILS,
     max: 100000,
     default: 50,
     doc: 'Maximum challenge emails per account per hour.',

@@ -3,6 +3,7 @@
 
 import { issuerNames } from '../../../../core/features/acme/authorizations/persistent-record.ts';
 import { CHALLENGE_TYPES } from '../../../../core/features/acme/contract/validation.ts';
+import { EAB } from '../../../../core/features/acme/records/kinds.ts';
 import { parseNetwork } from '../../../../core/lib/names/ip-network.ts';
 import { widensPolicy } from '../../../../io/http/address-policy.ts';
 import { quote } from '../../../../io/printable.ts';
@@ -16,28 +17,33 @@ import { imposedProfileErrors, POLICY_SECTIONS } from './policy.ts';
 import { CAA_CHECKS } from './restrictions.ts';
 import { RUST_SETTINGS } from './rust.ts';
 
+const EXPIRY = {
+  type: 'integer',
+  scope: 'cluster',
+  reloadable: true,
+  restricts: UPPER_LIMIT,
+  unit: 'seconds',
+  min: 60,
+  max: 2592000,
+  default: 86400,
+} as const;
+const PORT = { type: 'integer', scope: 'cluster', unit: 'port', min: 1, max: 65535 } as const;
+const PUBLISHED_URL = {
+  type: 'text',
+  scope: 'cluster',
+  reloadable: true,
+  format: 'url',
+  optional: true,
+} as const;
+
 const REQUESTS = {
   order_expiry_secs: {
-    type: 'integer',
-    scope: 'cluster',
-    reloadable: true,
-    restricts: UPPER_LIMIT,
-    unit: 'seconds',
-    min: 60,
-    max: 2592000,
-    default: 86400,
+    ...EXPIRY,
     doc: 'How long a client has to complete an order.',
     breaks: 'Allow enough time for DNS changes to propagate.',
   },
   authz_expiry_secs: {
-    type: 'integer',
-    scope: 'cluster',
-    reloadable: true,
-    restricts: UPPER_LIMIT,
-    unit: 'seconds',
-    min: 60,
-    max: 2592000,
-    default: 86400,
+    ...EXPIRY,
     doc: 'How long an authorization lasts, from its creation.',
     breaks: "Until it expires, a name's previous owner can still get certificates for it.",
   },
@@ -114,22 +120,14 @@ const PROTOCOL = {
     breaks: 'With very short lifetimes, each order generates hundreds of certificates.',
   },
   http_validation_port: {
-    type: 'integer',
-    scope: 'cluster',
-    unit: 'port',
-    min: 1,
-    max: 65535,
+    ...PORT,
     default: 80,
     doc: 'Port to connect to for http-01 challenges. RFC 8555 §8.3 requires 80.',
     breaks:
       'Other ports are weaker proof of control, and clients do not listen on them by default.',
   },
   tls_alpn_validation_port: {
-    type: 'integer',
-    scope: 'cluster',
-    unit: 'port',
-    min: 1,
-    max: 65535,
+    ...PORT,
     default: 443,
     doc: 'Port to connect to for tls-alpn-01 challenges. RFC 8737 §3 requires 443.',
     breaks:
@@ -238,21 +236,13 @@ const PROTOCOL = {
     breaks: 'Anyone who obtains a shared key can register until you revoke it.',
   },
   terms_of_service_url: {
-    type: 'text',
-    scope: 'cluster',
-    reloadable: true,
-    format: 'url',
-    optional: true,
+    ...PUBLISHED_URL,
     example: 'https://ca.example.com/terms',
     doc: 'Terms of service URL to publish in the ACME directory.',
     breaks: 'If set, clients must agree to the terms to register.',
   },
   website_url: {
-    type: 'text',
-    scope: 'cluster',
-    reloadable: true,
-    format: 'url',
-    optional: true,
+    ...PUBLISHED_URL,
     example: 'https://ca.example.com',
     doc: 'Website URL to publish in the ACME directory.',
   },
@@ -281,11 +271,7 @@ const PROTOCOL = {
     breaks: 'With a long interval, clients are slow to notice that they should renew early.',
   },
   ari_explanation_url: {
-    type: 'text',
-    scope: 'cluster',
-    reloadable: true,
-    format: 'url',
-    optional: true,
+    ...PUBLISHED_URL,
     example: 'https://ca.example.com/renewal',
     doc: 'Web page that explains why early renewal is suggested (RFC 9773 §4.2).',
   },
@@ -310,28 +296,23 @@ export const settings: Settings = {
 /** The key in the example file is public. */
 function eabKeyErrors({ server }: Config): readonly Violation[] {
   const examples = Object.values(PROTOCOL.eab_keys.example);
+  const known = [...server.eabKeys].flatMap(([kid, key]) => {
+    if (!examples.includes(key)) return [];
+    const fix = "generate one with: openssl rand -base64 32 | tr '+/' '-_' | tr -d '='";
+    return violation(
+      [['server', 'eab_keys', kid]],
+      'this is the example key, which is public',
+      fix,
+    );
+  });
   const unknown = server.sharedEabKeys.findIndex((kid) => !server.eabKeys.has(kid));
-  const unlisted =
-    unknown < 0
-      ? []
-      : violation(
-          [
-            ['server', 'shared_eab_keys', unknown],
-            ['server', 'eab_keys'],
-          ],
-          `there is no EAB key with the ID ${quote(server.sharedEabKeys[unknown]!)}`,
-          'add it to [server.eab_keys], or correct the ID',
-        );
-  const known = [...server.eabKeys].flatMap(([kid, key]) =>
-    examples.includes(key)
-      ? violation(
-          [['server', 'eab_keys', kid]],
-          'this is the example key, which is public',
-          "generate one with: openssl rand -base64 32 | tr '+/' '-_' | tr -d '='",
-        )
-      : [],
-  );
-  return [...unlisted, ...known];
+  if (unknown < 0) return known;
+  const paths = [
+    ['server', 'shared_eab_keys', unknown],
+    ['server', 'eab_keys'],
+  ];
+  const message = `there is no EAB key with the ID ${quote(server.sharedEabKeys[unknown]!)}`;
+  return [{ paths, message, fix: 'add it to [server.eab_keys], or correct the ID' }, ...known];
 }
 
 /** Checks the issuer names by which dns-persist-01 records identify the CA. */
@@ -355,15 +336,11 @@ function networkWarnings({ server }: Config): readonly Violation[] {
     const fix = 'remove http_validation_allow_private_ips';
     return [{ paths: [all, list], message, fix }];
   }
-  return validationNetworks.flatMap((text, index) =>
-    widensPolicy(parseNetwork(text)!)
-      ? []
-      : [
-          {
-            paths: [[...list, index]],
-            message: `${quote(text)} has no effect: it contains no private addresses`,
-            fix: 'remove it: public addresses are always allowed, and IPv4 networks must be in IPv4 notation',
-          },
-        ],
-  );
+  return validationNetworks.flatMap((text, index) => {
+    if (widensPolicy(parseNetwork(text)!)) return [];
+    const message = `${quote(text)} has no effect: it contains no private addresses`;
+    const fix =
+      'remove it: public addresses are always allowed, and IPv4 networks must be in IPv4 notation';
+    return violation([[...list, index]], message, fix);
+  });
 }

@@ -17,6 +17,7 @@ import { fileErrors, idErrors, validityErrors } from './checks.ts';
 import {
   issuesWithoutProfile,
   lifetimeWarnings,
+  NAME_PART,
   openCaWarnings,
   openedCaErrors,
   PROFILE_SECTIONS,
@@ -42,6 +43,11 @@ const OWN_CAA: Restriction<readonly string[]> = {
     return !isInherited && ALLOWLIST.isLiftedBy(deletion);
   },
 };
+
+const OWN_NAME_PART = { ...NAME_PART, scope: 'node' } as const;
+const STATE_PATH = { type: 'text', scope: 'node', use: 'state', format: 'path' } as const;
+const CERTIFICATE_URL = { type: 'text', scope: 'cluster', format: 'url', optional: true } as const;
+const KEY_LOCATION = { ...STATE_PATH, format: 'key-location' } as const;
 
 const CA = {
   id: {
@@ -82,10 +88,7 @@ const CA = {
       'refuses to create a new root.',
   },
   key_file: {
-    type: 'text',
-    scope: 'node',
-    use: 'state',
-    format: 'key-location',
+    ...KEY_LOCATION,
     default: 'data/ca/key.pem',
     doc:
       'Private key of the intermediate CA, which signs certificates: a file, or a pkcs11: URI ' +
@@ -125,10 +128,7 @@ const CA = {
     doc: 'Refuse to read or create an unencrypted key file for this CA.',
   },
   cert_file: {
-    type: 'text',
-    scope: 'node',
-    use: 'state',
-    format: 'path',
+    ...STATE_PATH,
     default: 'data/ca/cert.pem',
     doc: 'The intermediate CA certificate.',
     breaks:
@@ -136,10 +136,7 @@ const CA = {
       'files exists.',
   },
   root_key_file: {
-    type: 'text',
-    scope: 'node',
-    use: 'state',
-    format: 'key-location',
+    ...KEY_LOCATION,
     derived: 'root-key.pem next to key_file',
     example: 'data/ca/root-key.pem',
     doc:
@@ -148,10 +145,7 @@ const CA = {
     breaks: 'Anyone who has it can create a CA that your clients trust.',
   },
   root_cert_file: {
-    type: 'text',
-    scope: 'node',
-    use: 'state',
-    format: 'path',
+    ...STATE_PATH,
     derived: 'root.pem next to cert_file',
     example: 'data/ca/root.pem',
     doc: 'The root CA certificate, which clients add to their trust store.',
@@ -202,34 +196,23 @@ const CA = {
     doc: 'Organization (O) of the CA, set when the CA is created. If unset, it is that of the default CA.',
   },
   organizational_unit: {
-    type: 'text',
-    scope: 'node',
-    format: 'operator-name',
-    optional: true,
+    ...OWN_NAME_PART,
     example: 'IT',
     doc: 'Organizational unit (OU) of a new CA, and in `akamu ca csr` for a new key.',
   },
   country: {
-    type: 'text',
-    scope: 'node',
+    ...OWN_NAME_PART,
     format: 'country',
-    optional: true,
     example: 'DE',
     doc: 'Two-letter country code (C) of a new CA, and in `akamu ca csr` for a new key.',
   },
   state: {
-    type: 'text',
-    scope: 'node',
-    format: 'operator-name',
-    optional: true,
+    ...OWN_NAME_PART,
     example: 'Bavaria',
     doc: 'State or province (ST) of a new CA, and in `akamu ca csr` for a new key.',
   },
   locality: {
-    type: 'text',
-    scope: 'node',
-    format: 'operator-name',
-    optional: true,
+    ...OWN_NAME_PART,
     example: 'Munich',
     doc: 'Locality (L) of a new CA, and in `akamu ca csr` for a new key.',
   },
@@ -248,10 +231,7 @@ const CA = {
     breaks: 'Adding a name later takes a new root CA. Include the host in base_url.',
   },
   crl_url: {
-    type: 'text',
-    scope: 'cluster',
-    format: 'url',
-    optional: true,
+    ...CERTIFICATE_URL,
     example: 'http://acme.example.com/ca/default/crl',
     doc: 'CRL URL to include in every certificate.',
     breaks:
@@ -260,10 +240,7 @@ const CA = {
       'ca_listen_addr, if there is one.',
   },
   ocsp_url: {
-    type: 'text',
-    scope: 'cluster',
-    format: 'url',
-    optional: true,
+    ...CERTIFICATE_URL,
     example: 'http://acme.example.com/ca/ocsp',
     doc: 'OCSP responder URL to include in every certificate.',
     breaks:
@@ -313,10 +290,7 @@ const SECTIONS = {
 
 const SERVER = {
   cluster_secret_file: {
-    type: 'text',
-    scope: 'node',
-    use: 'state',
-    format: 'path',
+    ...STATE_PATH,
     optional: true,
     example: '/var/lib/akamu/cluster-secret.pem',
     doc:
@@ -324,10 +298,7 @@ const SERVER = {
       'Set it if that directory is read-only.',
   },
   journal_dir: {
-    type: 'text',
-    scope: 'node',
-    use: 'state',
-    format: 'path',
+    ...STATE_PATH,
     optional: true,
     example: '/mnt/journal/akamu',
     doc:

@@ -11,7 +11,8 @@ import type { Diagnostic } from '../../../config/error.ts';
 import type { Path } from '../../../config/locate.ts';
 import { ALLOWLIST, type Restriction } from '../../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
-import type { Violation } from '../../../config/violation.ts';
+import { type Violation, violation } from '../../../config/violation.ts';
+import type { CaConfig } from './cas.ts';
 
 const DAY_SECS = 86_400;
 /** A stolen key stays usable this long without revocation. Public CAs allow no more either. */
@@ -45,6 +46,22 @@ const USERS: Restriction = whenProfileChanges(
   (_, after) => after.allowedBindings.length + after.allowedAccounts.length === 0,
 );
 
+const USER_LIST = {
+  type: 'texts',
+  scope: 'cluster',
+  restricts: USERS,
+  format: 'key-identifier',
+  min: 0,
+  max: 1000,
+  default: [],
+} as const;
+export const NAME_PART = {
+  type: 'text',
+  scope: 'cluster',
+  format: 'operator-name',
+  optional: true,
+} as const;
+
 const SUBJECT = {
   common_name: {
     type: 'flag',
@@ -54,47 +71,25 @@ const SUBJECT = {
     breaks: 'Some older software and certificate lists show no name without it.',
   },
   organization: {
-    type: 'text',
-    scope: 'cluster',
-    format: 'operator-name',
-    optional: true,
+    ...NAME_PART,
     example: 'Example Corp',
     doc: 'Organization (O).',
     breaks: 'Software that authorizes by subject may rely on it.',
   },
   organizational_unit: {
-    type: 'text',
-    scope: 'cluster',
-    format: 'operator-name',
-    optional: true,
+    ...NAME_PART,
     example: 'Web',
     doc: 'Organizational unit (OU).',
     breaks: 'Software that authorizes by subject may rely on it.',
   },
   country: {
-    type: 'text',
-    scope: 'cluster',
+    ...NAME_PART,
     format: 'country',
-    optional: true,
     example: 'DE',
     doc: 'Country (C), as two capital letters.',
   },
-  state: {
-    type: 'text',
-    scope: 'cluster',
-    format: 'operator-name',
-    optional: true,
-    example: 'Bavaria',
-    doc: 'State or province (ST).',
-  },
-  locality: {
-    type: 'text',
-    scope: 'cluster',
-    format: 'operator-name',
-    optional: true,
-    example: 'Munich',
-    doc: 'Locality (L).',
-  },
+  state: { ...NAME_PART, example: 'Bavaria', doc: 'State or province (ST).' },
+  locality: { ...NAME_PART, example: 'Munich', doc: 'Locality (L).' },
   keep_on_renewal: {
     type: 'flag',
     scope: 'cluster',
@@ -205,26 +200,14 @@ const PROFILE = {
       'issue certificates for people and workloads.',
   },
   allowed_bindings: {
-    type: 'texts',
-    scope: 'cluster',
-    restricts: USERS,
-    format: 'key-identifier',
-    min: 0,
-    max: 1000,
-    default: [],
+    ...USER_LIST,
     example: ['kid-1'],
     doc:
       'IDs of the EAB keys whose accounts may use this profile. If both this and ' +
       'allowed_accounts are empty, any account may use it, unless it signs OCSP responses.',
   },
   allowed_accounts: {
-    type: 'texts',
-    scope: 'cluster',
-    restricts: USERS,
-    format: 'key-identifier',
-    min: 0,
-    max: 1000,
-    default: [],
+    ...USER_LIST,
     example: ['ZUXC9ALsJjXfdzGr4qXXfuwRxv0'],
     doc:
       'IDs of other accounts that may use this profile. The ID follows /acme/account/ in the ' +
@@ -309,7 +292,7 @@ export function validitySecsOf(
   return validitySecs ?? (validityDays ?? caDays) * DAY_SECS;
 }
 
-export function caOf({ ca }: Config, profile: ProfileConfig): Config['ca'][number] | undefined {
+export function caOf({ ca }: Config, profile: ProfileConfig): CaConfig | undefined {
   return ca.find(({ id, isDefault }) => id === profile.ca || (!profile.ca && isDefault));
 }
 
@@ -339,21 +322,21 @@ export function usagesOf(profile: ProfileConfig): Pick<CertificateTerms, 'keyUsa
 }
 
 /** Whether a CA offers the default certificate. Unless set, a profile for it turns that off. */
-export function issuesWithoutProfile(config: Config, ca: Config['ca'][number]): boolean {
+export function issuesWithoutProfile(config: Config, ca: CaConfig): boolean {
   return ca.isDefault || !(ca.requireProfile ?? hasProfile(config, ca));
 }
 
 /** Whether a CA accepts no orders, and only serves revocation. */
-export function isRetired(config: Config, ca: Config['ca'][number]): boolean {
+export function isRetired(config: Config, ca: CaConfig): boolean {
   return !issuesWithoutProfile(config, ca) && !hasProfile(config, ca);
 }
 
-function hasProfile(config: Config, { id }: Config['ca'][number]): boolean {
+function hasProfile(config: Config, { id }: CaConfig): boolean {
   return profilesIn(config).some(({ profile }) => profile.ca === id);
 }
 
 /** Whether a CA other than the default offers the default certificate, and no setting reports so. */
-function isOpenByOmission(config: Config, ca: Config['ca'][number]): boolean {
+function isOpenByOmission(config: Config, ca: CaConfig): boolean {
   return !ca.isDefault && ca.requireProfile === undefined && issuesWithoutProfile(config, ca);
 }
 
@@ -367,20 +350,12 @@ export function requireProfileErrors({ ca }: Config): readonly Violation[] {
 
 /** Such a CA may be a retired one, which earlier releases did not let issue. */
 export function openCaWarnings(config: Config): readonly Violation[] {
-  return config.ca.flatMap((ca, index): readonly Violation[] => {
+  return config.ca.flatMap((ca, index) => {
     if (!isOpenByOmission(config, ca)) return [];
     const message = `the CA ${quote(ca.id)} issues to all accounts at /acme/${ca.id}/directory`;
     const fix = 'set require_profile = false to confirm that, or true if the CA is retired';
-    return [
-      {
-        paths: [
-          ['ca', index, 'id'],
-          ['ca', index],
-        ],
-        message,
-        fix,
-      },
-    ];
+    const section = ['ca', index];
+    return violation([[...section, 'id'], section], message, fix);
   });
 }
 
