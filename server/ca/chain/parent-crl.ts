@@ -18,7 +18,7 @@ import {
   requireUsable,
 } from '../../../io/pki/x509/crl-reader.ts';
 import { distributionPointsOf, issuingPointOf } from '../../../io/pki/x509/distribution-point.ts';
-import { attempt } from '../../../io/pki/x509/refusal.ts';
+import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
 import { formatDate } from '../../../io/printable.ts';
 import { isSameIssuer } from './chain.ts';
@@ -63,10 +63,7 @@ export function readParentCrls(
   received: readonly ReceivedCrl[],
   certificates: readonly Certificate[],
 ): readonly ParentCrl[] {
-  return received.flatMap((each) => {
-    const reading = attempt('the CRL', () => readParentCrl(each, certificates));
-    return (reading.ok && reading.value) || [];
-  });
+  return received.flatMap((each) => unlessMalformed(() => readParentCrl(each, certificates)) ?? []);
 }
 
 export function receivedAt(nowMs: number, ders: readonly Uint8Array[] = []): ReceivedCrl[] {

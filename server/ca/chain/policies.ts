@@ -12,8 +12,8 @@ import {
   readSmallInteger,
 } from '../../../io/pki/der-reader.ts';
 import { type Certificate, isSelfIssued } from '../../../io/pki/x509/certificate.ts';
-import { findExtension } from '../../../io/pki/x509/extension-reader.ts';
-import { OID } from '../../../io/pki/x509/oids.ts';
+import { type Extension, findExtension } from '../../../io/pki/x509/extension-reader.ts';
+import { OID, type OidName } from '../../../io/pki/x509/oids.ts';
 import { refuse } from '../../../io/pki/x509/refusal.ts';
 
 const ANY = OID.anyPolicy;
@@ -50,22 +50,14 @@ export function requiredPolicies(chain: readonly Certificate[]): readonly Dotted
 }
 
 function policiesOf(certificate: Certificate): readonly string[] {
-  return entriesOf(certificate, 'certificatePolicies').map(([policy]) => oidOf(policy));
+  const name = 'certificatePolicies';
+  return sequenceIn(certificate.extensions, name).map((each) => oidOf(readChildren(each, name)[0]));
 }
 
 function mappingsOf(certificate: Certificate): readonly (readonly [from: string, to: string])[] {
-  return entriesOf(certificate, 'policyMappings').map(([from, to]) => [oidOf(from), oidOf(to)]);
-}
-
-/** The fields of each entry in an extension that is a SEQUENCE OF SEQUENCE. */
-function entriesOf(
-  { extensions }: Certificate,
-  name: 'certificatePolicies' | 'policyMappings',
-): readonly (readonly DerValue[])[] {
-  const found = findExtension(extensions, name);
-  if (found === undefined) return [];
-  const entries = readChildren(readDer(found.value, TAG.sequence, name), name);
-  return entries.map((entry) => readChildren(entry, name));
+  const name = 'policyMappings';
+  const entries = sequenceIn(certificate.extensions, name).map((each) => readChildren(each, name));
+  return entries.map(([from, to]) => [oidOf(from), oidOf(to)]);
 }
 
 function oidOf(value: DerValue | undefined): string {
@@ -77,9 +69,7 @@ function oidOf(value: DerValue | undefined): string {
 /** How many certificates may follow before a policy constraint applies. */
 function constraintOf({ extensions }: Certificate, tag: number): number {
   const what = 'policyConstraints';
-  const found = findExtension(extensions, what);
-  const fields = found ? readChildren(readDer(found.value, TAG.sequence, what), what) : [];
-  const skips = fields.find((field) => field.tag === tag);
+  const skips = sequenceIn(extensions, what).find((field) => field.tag === tag);
   return skips === undefined ? Number.POSITIVE_INFINITY : readSmallInteger(skips, what);
 }
 
@@ -88,4 +78,10 @@ function anyPolicySkips({ extensions }: Certificate): number {
   const found = findExtension(extensions, what);
   if (found === undefined) return Number.POSITIVE_INFINITY;
   return readSmallInteger(readDer(found.value, TAG.integer, what), what);
+}
+
+/** The members of an extension that is a SEQUENCE; none if it is absent. */
+function sequenceIn(extensions: readonly Extension[], name: OidName): readonly DerValue[] {
+  const found = findExtension(extensions, name);
+  return found ? readChildren(readDer(found.value, TAG.sequence, name), name) : [];
 }

@@ -7,7 +7,7 @@ import { equalBytes } from '../../../core/lib/bytes.ts';
 import { type Certificate, isSelfIssued } from '../../../io/pki/x509/certificate.ts';
 import { findExtension } from '../../../io/pki/x509/extension-reader.ts';
 import { isSameName } from '../../../io/pki/x509/name.ts';
-import { attempt } from '../../../io/pki/x509/refusal.ts';
+import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import { brokenHash } from '../../../io/pki/x509/signature-algorithm.ts';
 import { pinnedSerial } from '../changes/reissue.ts';
 
@@ -40,6 +40,5 @@ function isReissue(a: Certificate, b: Certificate): boolean {
 
 function parentSerial({ extensions }: Certificate): string | undefined {
   const named = findExtension(extensions, 'authorityKeyIdentifier');
-  const reading = named && attempt('it', () => pinnedSerial(named));
-  return reading?.ok ? reading.value : undefined;
+  return named && unlessMalformed(() => pinnedSerial(named));
 }

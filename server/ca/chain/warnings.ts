@@ -27,17 +27,11 @@ export interface ChainWarning {
   readonly isFatal?: true;
 }
 
-type Check = (
-  certificate: Certificate,
-  below: number,
-  chain: readonly Certificate[],
-) => ChainWarning | undefined;
+type Chain = readonly Certificate[];
+type Check = (certificate: Certificate, below: number, chain: Chain) => ChainWarning | undefined;
 
 /** Everything that some client rejects. `chain` starts with the issuing certificate. */
-export function chainWarnings(
-  chain: readonly Certificate[],
-  nowMs: number,
-): readonly ChainWarning[] {
+export function chainWarnings(chain: Chain, nowMs: number): readonly ChainWarning[] {
   return [
     ...chainErrors(chain, nowMs).map((error) => ({ ...error, isFatal: true as const })),
     ...applied([extensionWarning, keyWarning, nameWarning], chain),
@@ -45,20 +39,17 @@ export function chainWarnings(
 }
 
 /** The same for a chain that is being installed, and which parents expire before the intermediate. */
-export function newChainWarnings(
-  chain: readonly Certificate[],
-  nowMs: number,
-): readonly ChainWarning[] {
+export function newChainWarnings(chain: Chain, nowMs: number): readonly ChainWarning[] {
   return [...chainWarnings(chain, nowMs), ...applied([earlyExpiryWarning], chain)];
 }
 
 /** What fails path validation (RFC 5280 §6.1) in any client. Throws X509Refusal or DerError. */
-export function chainErrors(chain: readonly Certificate[], nowMs: number): readonly ChainWarning[] {
+export function chainErrors(chain: Chain, nowMs: number): readonly ChainWarning[] {
   const inTime: Check = (certificate) => timeWarning(certificate, nowMs);
   return applied([inTime, signerWarning, lengthWarning, keyIdWarning, policyWarning], chain);
 }
 
-function applied(checks: readonly Check[], chain: readonly Certificate[]): readonly ChainWarning[] {
+function applied(checks: readonly Check[], chain: Chain): readonly ChainWarning[] {
   return chain.flatMap((certificate, below) => {
     const found = checks.flatMap((check) => check(certificate, below, chain) ?? []);
     return found.map((each) => {
@@ -91,7 +82,7 @@ export function matchesAuthorityKeyId({ extensions }: Certificate, upper: Certif
 function keyIdWarning(
   certificate: Certificate,
   below: number,
-  chain: readonly Certificate[],
+  chain: Chain,
 ): ChainWarning | undefined {
   const upper = chain[below + 1];
   if (upper === undefined || matchesAuthorityKeyId(certificate, upper)) return undefined;
@@ -115,7 +106,7 @@ function timeWarning(
 function earlyExpiryWarning(
   { notAfterMs }: Certificate,
   _: number,
-  [issuing]: readonly Certificate[],
+  [issuing]: Chain,
 ): ChainWarning | undefined {
   if (notAfterMs >= issuing!.notAfterMs) return undefined;
   const message = `expires on ${formatDate(notAfterMs)}, before the intermediate`;
@@ -151,11 +142,7 @@ function lengthWarning(certificate: Certificate, below: number): ChainWarning | 
   return { message, fix: 'have the intermediate signed by a CA higher in the chain' };
 }
 
-function policyWarning(
-  _: Certificate,
-  below: number,
-  chain: readonly Certificate[],
-): ChainWarning | undefined {
+function policyWarning(_: Certificate, below: number, chain: Chain): ChainWarning | undefined {
   if (below > 0 || requiredPolicies(chain)?.length !== 0) return undefined;
   const message =
     'has no certificate policy that its chain accepts, although the chain requires one';
@@ -175,7 +162,7 @@ function keyWarning({ spki }: Certificate): ChainWarning | undefined {
 function nameWarning(
   { issuer }: Certificate,
   below: number,
-  chain: readonly Certificate[],
+  chain: Chain,
 ): ChainWarning | undefined {
   const upper = chain[below + 1];
   if (upper === undefined || equalBytes(issuer, upper.subject)) return undefined;

@@ -7,14 +7,13 @@ import { hash } from 'node:crypto';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import {
-  type Extension,
   findExtension,
   readAuthorityKeyIdentifier,
   readSubjectKeyIdentifier,
 } from '../../../io/pki/x509/extension-reader.ts';
 import type { Issuer } from '../../../io/pki/x509/issuer.ts';
 import type { OidName } from '../../../io/pki/x509/oids.ts';
-import { attempt } from '../../../io/pki/x509/refusal.ts';
+import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import { CaError, type CaPaths } from '../config.ts';
 import { readCertFile } from './read.ts';
 
@@ -29,8 +28,13 @@ export interface KnownCa {
 /** Identifiers of the keys in a chain and of the key that signed its top (RFC 5280 §4.2.1.1). */
 export function keyIdsOf(chain: readonly Certificate[]): ReadonlySet<string> {
   const ids = chain.flatMap(({ extensions, spki }) => {
-    const own = keyIdIn(extensions, 'subjectKeyIdentifier', readSubjectKeyIdentifier);
-    const signer = keyIdIn(extensions, 'authorityKeyIdentifier', readAuthorityKeyIdentifier);
+    // An unreadable identifier is ignored; its validity is not checked here.
+    const keyId = (name: OidName, read: (value: Uint8Array) => Uint8Array | undefined) => {
+      const found = findExtension(extensions, name);
+      return found && unlessMalformed(() => read(found.value));
+    };
+    const own = keyId('subjectKeyIdentifier', readSubjectKeyIdentifier);
+    const signer = keyId('authorityKeyIdentifier', readAuthorityKeyIdentifier);
     return [own ?? hash('sha256', spki, 'buffer'), ...(signer ? [signer] : [])];
   });
   return new Set(ids.map(toBase64Url));
@@ -71,15 +75,4 @@ export function requireUnused(knownCa: KnownCa | undefined, id: string, paths: C
 
 function isSame({ keyIds }: KnownCa, chain: readonly Certificate[]): boolean {
   return keyIds.size === 0 || [...keyIdsOf(chain)].some((id) => keyIds.has(id));
-}
-
-/** An unreadable identifier is ignored; its validity is not checked here. */
-function keyIdIn(
-  extensions: readonly Extension[],
-  name: OidName,
-  read: (value: Uint8Array) => Uint8Array | undefined,
-): Uint8Array | undefined {
-  const found = findExtension(extensions, name);
-  const reading = found && attempt(name, () => read(found.value));
-  return reading?.ok ? reading.value : undefined;
 }

@@ -57,27 +57,27 @@ export function readKeyFile(label: string, path: string): CaKey | undefined {
 }
 
 /** Reads one or more certificates; undefined if the file does not exist. */
-export function readCertFile(label: string, path: string): CertFile | undefined {
-  return parseCertFile(label, path, () => readCertificates(path));
+export function readCertFile(
+  label: string,
+  path: string,
+  read = () => readCertificates(path),
+): CertFile | undefined {
+  const pem = plainPem(label, read);
+  if (pem === undefined) return undefined;
+  const reading = attempt('the certificate', () => parseCertificates(pem));
+  if (reading.ok) return { certificates: reading.value, pem };
+  throw new CaError(withContext(`${label} ${path}`, explainReading(reading)), { file: path });
 }
 
 /** Like `readCertFile`, but the file may also have only CRLs. */
 export function readGivenFile(path: string): CertFile | undefined {
-  return parseCertFile('the file', path, () => {
+  return readCertFile('the file', path, () => {
     const bytes = readFileBytes(path);
     const items = certificatesAndCrls(path, bytes);
     const hasOnlyCrls = items.length > 0 && items.every(({ kind }) => kind === 'CRL');
     if (!hasOnlyCrls) return readCertificates(path, bytes);
     return items.map(({ label, der }) => toPem(label, der)).join('');
   });
-}
-
-function parseCertFile(label: string, path: string, read: () => string): CertFile | undefined {
-  const pem = plainPem(label, read);
-  if (pem === undefined) return undefined;
-  const reading = attempt('the certificate', () => parseCertificates(pem));
-  if (reading.ok) return { certificates: reading.value, pem };
-  throw new CaError(withContext(`${label} ${path}`, explainReading(reading)), { file: path });
 }
 
 /** Throws X509Refusal or DerError. */

@@ -12,7 +12,7 @@ import { parseJson } from '../../../core/lib/json.ts';
 import { fromPem, toPem } from '../../../io/pki/pem.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import { readPublicKey } from '../../../io/pki/x509/public-key.ts';
-import { attempt } from '../../../io/pki/x509/refusal.ts';
+import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import {
   readSignatureAlgorithm,
   signatureAlgorithmOf,
@@ -52,8 +52,7 @@ export function signChainRecord({ certificates, ...rest }: ChainRecord, key: Sig
 
 /** The certificates in a replicated file; none if it is malformed. */
 export function readableCertificates({ pem }: Pick<LaterFile, 'pem'>): readonly Certificate[] {
-  const reading = attempt('the certificate', () => parseCertificates(pem));
-  return reading.ok ? reading.value : [];
+  return unlessMalformed(() => parseCertificates(pem)) ?? [];
 }
 
 /** The valid and complete records among these files, oldest first. */

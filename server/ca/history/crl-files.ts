@@ -59,8 +59,7 @@ export function crlsInFiles(files: readonly Pick<CaFile, 'pem' | 'atMs'>[]): Rec
     for (const { label, der: block } of fromPem(pem)) {
       const der = label === PART_LABEL ? addPart(parts, block) : label === CRL_LABEL && block;
       if (!der) continue;
-      const digest = hash('sha256', der);
-      if (!crls.has(digest)) crls.set(digest, { der, receivedMs: atMs });
+      crls.getOrInsert(hash('sha256', der), { der, receivedMs: atMs });
     }
   }
   return [...crls.values()];
@@ -74,9 +73,8 @@ export function crlsInPem(pem: string): readonly Uint8Array[] {
 /** Returns the CRL if this part completes it. */
 function addPart(parts: Map<string, Uint8Array[]>, part: Uint8Array): Uint8Array | undefined {
   const digest = toHex(part.subarray(0, HASH_BYTES));
-  const contents = parts.get(digest) ?? [];
+  const contents = parts.getOrInsert(digest, []);
   contents[part[HASH_BYTES] ?? 0] ??= part.subarray(HASH_BYTES + 1);
-  parts.set(digest, contents);
   // `flat` skips the parts that have not arrived.
   const der = Buffer.concat(contents.flat());
   return hash('sha256', der) === digest ? der : undefined;

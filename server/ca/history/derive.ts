@@ -16,7 +16,7 @@ import { PROPAGATION_MS } from '../../../core/features/ca/rollover.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { type Certificate, isSelfIssued } from '../../../io/pki/x509/certificate.ts';
 import { makeIssuer } from '../../../io/pki/x509/issuer.ts';
-import { attempt } from '../../../io/pki/x509/refusal.ts';
+import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
 import type { Signer } from '../../../io/pki/x509/signer.ts';
 import { findParentChains } from '../chain/chain.ts';
@@ -255,8 +255,5 @@ function leadingCertificate(file: LaterFile): readonly Certificate[] {
 
 /** A `flatMap` that skips an item if part of it turns out to be malformed. */
 function readable<T, U>(items: readonly T[], read: (item: T) => readonly U[]): readonly U[] {
-  return items.flatMap((item) => {
-    const reading = attempt('it', () => read(item));
-    return reading.ok ? reading.value : [];
-  });
+  return items.flatMap((item) => unlessMalformed(() => read(item)) ?? []);
 }

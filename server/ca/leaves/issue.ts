@@ -3,8 +3,11 @@
 // policy; no clock, no randomness.
 
 import { canonical } from '../../../core/crdt/canonical.ts';
-import type { IssueRequest, IssueResult } from '../../../core/features/ca/issuance.ts';
-import { issueError } from '../../../core/features/ca/issuance.ts';
+import {
+  type IssueRequest,
+  type IssueResult,
+  issueError,
+} from '../../../core/features/ca/issuance.ts';
 import { fromBase64Url, toHex } from '../../../core/lib/bytes.ts';
 import { type Explained, type Explanation, explainError } from '../../../core/lib/explanation.ts';
 import { isDevice } from '../../../core/lib/names/device.ts';
@@ -55,7 +58,12 @@ export interface PlannedLeaf {
  * the order, because a node that threw here would throw again after every restart.
  */
 export function issueLeaf(authority: LeafAuthority, request: IssueRequest): IssueResult {
-  return orRefused(() => issue(authority, request));
+  return orRefused(() => {
+    const planned = planCertificate(authority, request);
+    if (!planned.ok) return planned;
+    const der = signCertificate(planned.plan, authority.issuer.key);
+    return checked(planned, der, authority.issuer, request);
+  });
 }
 
 /** Like `issueLeaf`, but does not block, and rejects with SignerUnavailable if the key is. */
@@ -84,13 +92,6 @@ export function orRefused<T>(make: () => T): T | Refused {
   } catch (error) {
     return refused('serverInternal', explainError(error));
   }
-}
-
-function issue(authority: LeafAuthority, request: IssueRequest): IssueResult {
-  const planned = planCertificate(authority, request);
-  if (!planned.ok) return planned;
-  const der = signCertificate(planned.plan, authority.issuer.key);
-  return checked(planned, der, authority.issuer, request);
 }
 
 /** Plans the certificate. All of the CA's reasons to reject a request are checked here. */

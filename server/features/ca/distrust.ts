@@ -50,8 +50,8 @@ export function revokedChainError(
 /** For TLS servers that check `presentedChain`, because a resumed session has only the leaf. */
 export const NO_RESUMPTION = { secureOptions: constants.SSL_OP_NO_TICKET };
 
-/** A client's certificate, and the parents that it sent. */
-export function presentedChain(leaf: X509Certificate): readonly X509Certificate[] {
+/** A peer's certificate, and the parents that it sent. A root may be its own issuer. */
+export function presentedChain<T extends { issuerCertificate?: T | undefined }>(leaf: T): T[] {
   const chain = new Set([leaf]);
   for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate);
   return [...chain];

@@ -5,6 +5,7 @@ import type { IssueAnswer, IssueRequest, Unavailable } from '../../../core/featu
 import type { IssuerPolicy } from '../../../core/features/ca/policy.ts';
 import { activeIssuer, canIssue, withSuccessors } from '../../../core/features/ca/rollover.ts';
 import type { Fingerprints } from '../../../core/gossip/contract.ts';
+import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
 import type { CertificateAuthority, OpenedCa } from '../../ca/ca.ts';
 import { isSameIssuer } from '../../ca/chain/chain.ts';
@@ -49,6 +50,13 @@ export function issuerStandings(authorities: Authorities): readonly IssuerPolicy
 /** The configured CAs and their successors. */
 export function everyKey(authorities: Authorities): readonly CertificateAuthority[] {
   return [...authorities.values()].flatMap(withSuccessors);
+}
+
+/** The certificates of these CAs themselves, with their parents and cross-certificates. */
+export function ownCertificates(authorities: Authorities): readonly Certificate[] {
+  return [...authorities.values()].flatMap(
+    (ca) => ca.history?.certificates ?? [ca.issuer.certificate],
+  );
 }
 
 /** Looks up a configured CA, or one of its successors, by its ID or a former one. */

@@ -7,13 +7,7 @@ import type { Profile } from '../../../core/features/ca/profile.ts';
 import type { Log } from '../../../io/log.ts';
 import type { CertificateAuthority } from '../../ca/ca.ts';
 import type { Config } from '../../config/config.ts';
-import {
-  type ProfileConfig,
-  profilesIn,
-  type SubjectConfig,
-  usagesOf,
-  validitySecsOf,
-} from './settings/profiles.ts';
+import { type ProfileConfig, profilesIn, usagesOf, validitySecsOf } from './settings/profiles.ts';
 
 /** Looks up the issuing CA by a configured ID; undefined if that CA is not open. */
 export type Issuing = (ca: string) => CertificateAuthority | undefined;
@@ -73,17 +67,12 @@ function readings(config: Config, issuing: Issuing): readonly Reading[] {
 
 function contentOf(profile: ProfileConfig): Omit<CertificateTerms, 'ca' | 'validityMs'> {
   const { allowedKeyTypes, subject, revocation } = profile;
+  const fields = Object.entries(subject).filter(([, value]) => typeof value === 'string');
   return {
     ...usagesOf(profile),
     ...(allowedKeyTypes.length > 0 && { keyTypes: allowedKeyTypes }),
-    subject: subjectOf(subject),
+    subject: Object.fromEntries(fields),
     hasCommonName: subject.commonName,
     isRevocable: revocation,
   };
-}
-
-function subjectOf(subject: SubjectConfig): CertificateTerms['subject'] {
-  return Object.fromEntries(
-    Object.entries(subject).filter(([, value]) => typeof value === 'string'),
-  );
 }

@@ -4,12 +4,11 @@
 import { caUrl } from '../../../core/features/ca/paths.ts';
 import { directoryPrefix } from '../../../core/features/ca/profile.ts';
 import { activeIssuer, withSuccessors } from '../../../core/features/ca/rollover.ts';
-import type { Explanation } from '../../../core/lib/explanation.ts';
 import { isWithin } from '../../../core/lib/role.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { fromPem, toPem } from '../../../io/pki/pem.ts';
 import { commonNamesOf } from '../../../io/pki/x509/name.ts';
-import { attempt } from '../../../io/pki/x509/refusal.ts';
+import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import { summarize } from '../../../io/pki/x509/summary.ts';
 import type { Infer } from '../../api/schema.ts';
 import type { CertificateAuthority, OpenedCa } from '../../ca/ca.ts';
@@ -61,7 +60,10 @@ function describe(source: CaView, opened: OpenedCa, nowMs: number): CaDetails {
   const settings = own ?? config.ca.find(({ isDefault }) => isDefault)!;
   const issuing = activeIssuer(opened, nowMs);
   const chain = chainOf(issuing);
-  const names = attempt('the name', () => commonNamesOf(issuing.issuer.certificate.subject, id));
+  const names = unlessMalformed(() => commonNamesOf(issuing.issuer.certificate.subject, id));
+  const allProfiles = buildProfiles(config, issuingFrom(source.authorities, nowMs));
+  const profiles = [...allProfiles].filter(([, { terms }]) => isWithin([id], terms.ca));
+  const unfinished = unfinishedChanges(settings, opened, source.waitsFor);
   // A successor under another root has its own URLs for it.
   const isSameRoot = issuing.rootPem === opened.rootPem && issuing.alternate === undefined;
   const owner = isSameRoot ? id : issuing.id;
@@ -72,13 +74,13 @@ function describe(source: CaView, opened: OpenedCa, nowMs: number): CaDetails {
   const newRoot = chainOf((leadsToOldRoot(newest.chains) && newest.alternate) || newest).at(-1);
   return {
     id,
-    name: (names.ok ? names.value[0] : undefined) ?? id,
+    name: names?.[0] ?? id,
     isDefault: own?.isDefault ?? false,
     requiresProfile: own === undefined || !issuesWithoutProfile(config, own),
     isRetired: own !== undefined && isRetired(config, own),
     version,
     directoryUrl: `${baseUrl}${directoryPrefix(own?.isDefault ? {} : { ca: id })}/directory`,
-    profiles: opened.profiles ?? profilesFor(source, id, nowMs),
+    profiles: opened.profiles ?? profiles.map(([name]) => name),
     validityDays: settings.validityDays,
     expiresMs: Math.min(issuing.expiresMs, ...chain.map(({ notAfterMs }) => notAfterMs)),
     isRevoked: issuing.revocation !== undefined,
@@ -91,7 +93,9 @@ function describe(source: CaView, opened: OpenedCa, nowMs: number): CaDetails {
     rootCrlUrl: issuing.rootList === undefined ? null : rootCrlUrl,
     otherKeys: otherKeysOf(source, settings, opened, issuing),
     subordinates: describeSubordinates(opened, nowMs),
-    ...warningMembers(warningsOf(source, settings, opened)),
+    ...warningMembers(
+      unfinished.map(({ message, fix, command }) => ({ problem: message, fix, command })),
+    ),
   };
 }
 
@@ -103,23 +107,6 @@ export function titledChain({ chain, newRoot }: CaDetails) {
     return { title: certificate.role === 'root' ? 'Root CA' : other, certificate };
   });
   return newRoot ? [...titled, { title: 'New root CA', certificate: newRoot }] : titled;
-}
-
-function warningsOf(
-  { waitsFor }: CaView,
-  settings: CaConfig,
-  opened: OpenedCa,
-): readonly Explanation[] {
-  return unfinishedChanges(settings, opened, waitsFor).map(({ message, fix, command }) => ({
-    problem: message,
-    fix,
-    command,
-  }));
-}
-
-function profilesFor({ config, authorities }: CaView, id: string, nowMs: number): string[] {
-  const all = [...buildProfiles(config, issuingFrom(authorities, nowMs))];
-  return all.filter(([, { terms }]) => isWithin([id], terms.ca)).map(([name]) => name);
 }
 
 /** The key in `key_file` has no date, so it always counts as earlier. */
@@ -142,20 +129,18 @@ function otherKeysOf(
 ): readonly OtherKey[] {
   const keys: readonly CertificateAuthority[] = withSuccessors(opened);
   const current = keys.indexOf(issuing);
-  return keys.flatMap((key, at): OtherKey[] => {
+  return keys.flatMap((key, at): OtherKey | [] => {
     const certificate = at === current ? undefined : chainOf(key)[0];
     if (certificate === undefined) return [];
     const state = at < current ? 'previous' : 'next';
-    return [
-      {
-        id: key.id,
-        state,
-        isRevoked: key.revocation !== undefined,
-        predatesRekey: predatesRekey(source, opened, key),
-        crlUrl: crlOf(source.config, settings, key.id).url,
-        certificate,
-      },
-    ];
+    return {
+      id: key.id,
+      state,
+      isRevoked: key.revocation !== undefined,
+      predatesRekey: predatesRekey(source, opened, key),
+      crlUrl: crlOf(source.config, settings, key.id).url,
+      certificate,
+    };
   });
 }
 

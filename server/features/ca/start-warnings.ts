@@ -18,7 +18,7 @@ import { subjectParts } from '../../../io/pki/subject.ts';
 import { isInMemory } from '../../../io/pki/x509/keys.ts';
 import { attempt } from '../../../io/pki/x509/refusal.ts';
 import { quote } from '../../../io/printable.ts';
-import type { CertificateAuthority, OpenedCa } from '../../ca/ca.ts';
+import type { OpenedCa } from '../../ca/ca.ts';
 import { alternateChain } from '../../ca/chain/chain.ts';
 import { readParentCrl, receivedAt, whyNotServed } from '../../ca/chain/parent-crl.ts';
 import { newestFirst } from '../../ca/chain/root-crl.ts';
@@ -103,20 +103,17 @@ function issuerWarnings(
   if (!isInUse(config, ca)) return [];
   const active = activeIssuer(opened, nowMs);
   const setting = 'cert_file';
-  const errors = errorsByChain(active, nowMs);
-  const blocksClients = certifiesServer && errors.every(({ length }) => length > 0);
-  const findingOf = ({ isExpiry, isFatal }: ChainWarning): FlawCode | undefined => {
-    if (isExpiry) return undefined;
-    return isFatal ? 'ca-rejected' : 'ca-imperfect';
-  };
+  const { certificate } = active.issuer;
+  const chains = [
+    [certificate, ...active.chains.parents],
+    alternateChain(certificate, active.chains),
+  ];
+  const blocksClients =
+    certifiesServer && chains.every((chain) => !chain || chainErrors(chain, nowMs).length > 0);
   const warnings = active.warnings(nowMs).map((warning): StartWarning => {
-    return {
-      ...warning,
-      finding: findingOf(warning),
-      setting,
-      fields: { file: ca.certFile },
-      blocksClients,
-    };
+    const code = warning.isFatal ? 'ca-rejected' : 'ca-imperfect';
+    const finding = warning.isExpiry ? undefined : code;
+    return { ...warning, finding, setting, fields: { file: ca.certFile }, blocksClients };
   });
   if (!active.limits.allowsPurpose('serverAuth')) {
     warnings.push({
@@ -142,18 +139,6 @@ function issuerWarnings(
   return [...warnings, ...ownNameWarnings(config, ca.id, active.limits.names)];
 }
 
-/** For the default chain, and then for the alternate one, if there is one. */
-function errorsByChain(
-  { issuer, chains }: CertificateAuthority,
-  nowMs: number,
-): readonly (readonly ChainWarning[])[] {
-  const both = [
-    [issuer.certificate, ...chains.parents],
-    alternateChain(issuer.certificate, chains),
-  ];
-  return both.filter((chain) => chain !== undefined).map((chain) => chainErrors(chain, nowMs));
-}
-
 /** The key in `key_file` stays in use after a rollover: it signs the CRL of its certificates. */
 function keyFileWarnings(ca: CaConfig, { history }: OpenedCa): readonly StartWarning[] {
   const { keyFile: file } = ca;
@@ -161,16 +146,8 @@ function keyFileWarnings(ca: CaConfig, { history }: OpenedCa): readonly StartWar
   // A running node does not need the file.
   if (!existsSync(file) || readAnyPrivateKey(file).isEncrypted) return [];
   const message = 'a password is configured, but the key file is not encrypted';
-  const fix = `akamu ca encrypt --ca ${ca.id}`;
-  return [
-    {
-      finding: 'ca-misconfigured',
-      setting: 'key_file',
-      message,
-      fields: { file },
-      ...runCommand(fix),
-    },
-  ];
+  const next = runCommand(`akamu ca encrypt --ca ${ca.id}`);
+  return [{ finding: 'ca-misconfigured', setting: 'key_file', message, fields: { file }, ...next }];
 }
 
 function unusableCrlWarnings(
@@ -241,16 +218,9 @@ function sameNameWarnings(
   const first = [...authorities.values()].find((ca) => equalBytes(nameOf(ca), nameOf(opened)))!;
   if (first === opened) return [];
   const message = 'two CAs have the same name, so some clients will confuse their CRLs';
-  const fix = `akamu ca renew --new-key${signingOptions(settings, opened)}`;
-  return [
-    {
-      finding: 'ca-misconfigured',
-      setting: 'id',
-      message,
-      fields: { other: first.id },
-      ...runCommand(fix),
-    },
-  ];
+  const next = runCommand(`akamu ca renew --new-key${signingOptions(settings, opened)}`);
+  const fields = { other: first.id };
+  return [{ finding: 'ca-misconfigured', setting: 'id', message, fields, ...next }];
 }
 
 function runCommand(command: string): Pick<StartWarning, 'fix' | 'advice'> {

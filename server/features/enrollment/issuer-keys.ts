@@ -84,9 +84,7 @@ export class IssuerKeys {
   /** Sections with the same source share it, and a reload keeps it. */
   #sourceOf({ issuer, jwksUrl, jwksFile, proxy }: TokenConfig): Source {
     const id = JSON.stringify([issuer, jwksUrl, jwksFile, proxy]);
-    const source = this.#sources.get(id) ?? { startedMs: new Map() };
-    this.#sources.set(id, source);
-    return source;
+    return this.#sources.getOrInsertComputed(id, () => ({ startedMs: new Map() }));
   }
 }
 

@@ -18,8 +18,7 @@ export async function signatureError(
   keys: JSONWebKeySet,
 ): Promise<{ readonly code?: unknown } | undefined> {
   const { compactVerify, createLocalJWKSet, errors } = await import('jose');
-  const getKey = IMPORTED.get(keys) ?? createLocalJWKSet(keys);
-  IMPORTED.set(keys, getKey);
+  const getKey = IMPORTED.getOrInsertComputed(keys, createLocalJWKSet);
   const errorWith = (source: CompactVerifyGetKey) =>
     compactVerify(token, source, { algorithms: ALGORITHMS }).then(
       () => undefined,

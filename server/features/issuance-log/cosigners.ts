@@ -30,7 +30,7 @@ interface Witness {
   /** Its latest cosignature. */
   signed: { readonly size: number; readonly lines: string };
   /** Why the last cosigning request failed. */
-  lastError: string | undefined;
+  lastError?: string | undefined;
   /** It failed only because the cosigner has seen more of the log than this node. */
   isAhead: boolean;
 }
@@ -62,16 +62,7 @@ export class Cosigners {
     this.#witnesses = mtc.cosigners.flatMap(({ url, cosignerIdCertPem: file, trustAnchorId }) => {
       if (file === undefined) return [];
       const cosigner = loadCosigner(file, trustAnchorId);
-      return [
-        {
-          url,
-          cosigner,
-          seen: 0,
-          signed: { size: 0, lines: '' },
-          lastError: undefined,
-          isAhead: false,
-        },
-      ];
+      return { url, cosigner, seen: 0, signed: { size: 0, lines: '' }, isAhead: false };
     });
     this.#client = new PeerClient(tls);
     this.#logId = logId;

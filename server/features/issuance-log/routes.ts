@@ -11,7 +11,7 @@ import { toBase64 } from '../../../core/lib/bytes.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import { done, refusal } from '../../../core/runtime/result.ts';
 import { sha256 } from '../../../io/pki/crypto/primitives.ts';
-import { attempt } from '../../../io/pki/x509/refusal.ts';
+import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import type { Page } from '../../api/find.ts';
 import { route, type ServerSide } from '../../api/route.ts';
 import { found } from '../../api/search.ts';
@@ -163,8 +163,7 @@ function knownCertificate(
   const certificate = source.read(record);
   if (certificate === undefined || isImported(record)) return [];
   const { der, notBeforeMs } = certificate;
-  const read = attempt('the certificate', () => entriesFor(Buffer.from(der, 'base64')));
-  const entries = read.ok ? read.value : [];
+  const entries = unlessMalformed(() => entriesFor(Buffer.from(der, 'base64'))) ?? [];
   const hashes = entries.map((entry) => toBase64(entryHash(sha256, entry)));
   return [{ serial: record.id, notBeforeMs, hashes }];
 }

@@ -4,7 +4,7 @@
 // Invariant: a write is atomic and durable.
 
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { open, rename } from 'node:fs/promises';
+import { open, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errorCode } from '../../../core/lib/errors.ts';
 import { replaceFiles } from '../../../io/files/replace.ts';
@@ -59,20 +59,10 @@ export class VoteFile {
 
   async write(text: string): Promise<void> {
     const fresh = `${this.#file}.new`;
-    const file = await open(fresh, 'w', 0o600);
-    try {
-      await file.writeFile(this.#named(text));
-      await file.sync();
-    } finally {
-      await file.close();
-    }
+    await writeFile(fresh, this.#named(text), { mode: 0o600, flush: true });
     await rename(fresh, this.#file);
-    const directory = await open(dirname(this.#file), 'r');
-    try {
-      await directory.sync();
-    } finally {
-      await directory.close();
-    }
+    await using directory = await open(dirname(this.#file), 'r');
+    await directory.sync();
   }
 
   #named(text: string): string {

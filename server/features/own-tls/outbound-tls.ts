@@ -26,7 +26,13 @@ import {
   type TlsIdentity,
   type Withdrawn,
 } from '../../http/tls.ts';
-import { isOwnLeaf, isRevokedBy, revokedChainError, revokedIssuers } from '../ca/distrust.ts';
+import {
+  isOwnLeaf,
+  isRevokedBy,
+  presentedChain,
+  revokedChainError,
+  revokedIssuers,
+} from '../ca/distrust.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';
 import type { Destination } from './settings.ts';
@@ -75,6 +81,7 @@ export interface OutboundOptions {
 
 /** How often the client certificate is checked, and a failed renewal or load is retried. */
 const CHECK_MS = 60_000;
+const RENEW = "renew the server's certificate";
 
 export class OutboundTls {
   readonly #options: OutboundOptions;
@@ -154,10 +161,7 @@ export class OutboundTls {
       });
     }
     if (!isRevokedBy(issuers, leaf, cas)) return undefined;
-    return new ExplainedError({
-      problem: `certificate ${serial} was revoked`,
-      fix: "renew the server's certificate",
-    });
+    return new ExplainedError({ problem: `certificate ${serial} was revoked`, fix: RENEW });
   }
 
   /** The root of each CA, or its intermediate if this node does not have the root. */
@@ -208,14 +212,9 @@ export class OutboundTls {
 
 /** Finds what the trust store cannot list: other certificates for a revoked key, and other CAs. */
 function checkChain(leaf: PeerCertificate, cas: readonly OpenedCa[]): Error | undefined {
-  // A root is its own issuer, which ends the loop.
-  const chain = new Set([leaf as DetailedPeerCertificate]);
-  for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate);
-  const reason = revokedChainError(
-    [...chain].map(({ raw }) => new X509Certificate(raw)),
-    cas,
+  const chain = presentedChain(leaf as DetailedPeerCertificate).map(
+    ({ raw }) => new X509Certificate(raw),
   );
-  return reason === undefined
-    ? undefined
-    : new ExplainedError({ problem: reason, fix: "renew the server's certificate" });
+  const problem = revokedChainError(chain, cas);
+  return problem === undefined ? undefined : new ExplainedError({ problem, fix: RENEW });
 }

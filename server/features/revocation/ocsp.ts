@@ -76,7 +76,7 @@ export class OcspResponses {
   readonly #responders = new WeakMap<RespondingIssuer, Responder>();
   /** Responders that are being certified, so that concurrent requests share one. */
   readonly #certifying = new Map<RespondingIssuer, Promise<Responder | undefined>>();
-  readonly #roots = new WeakMap<OpenedCa, RootAuthority | 'none'>();
+  readonly #roots = new WeakMap<OpenedCa, RootAuthority | undefined>();
 
   constructor(options: OcspOptions) {
     this.#options = options;
@@ -183,23 +183,19 @@ export class OcspResponses {
   }
 
   #rootOf(ca: OpenedCa): RootAuthority | undefined {
-    let known = this.#roots.get(ca);
-    if (known === undefined) {
+    return this.#roots.getOrInsertComputed(ca, () => {
       const file = this.#options.rootKeyFile(ca.id);
       const access = this.#options.keyAccess?.(ca.id) ?? {};
-      known = (file === undefined ? undefined : openRootAuthority(ca, file, access)) ?? 'none';
-      this.#roots.set(ca, known);
-    }
-    return known === 'none' ? undefined : known;
+      return file === undefined ? undefined : openRootAuthority(ca, file, access);
+    });
   }
 
   async #responderOf(ca: RespondingIssuer, nowMs: number): Promise<Responder | undefined> {
     const known = this.#responders.get(ca);
     if (known !== undefined && nowMs < known.untilMs && nowMs >= known.sinceMs) return known;
-    const certifying =
-      this.#certifying.get(ca) ??
-      ('standings' in ca ? ca.responderAt(nowMs) : responderAt(ca.issuer, ca.limits, nowMs));
-    this.#certifying.set(ca, certifying);
+    const certifying = this.#certifying.getOrInsertComputed(ca, () =>
+      'standings' in ca ? ca.responderAt(nowMs) : responderAt(ca.issuer, ca.limits, nowMs),
+    );
     const responder = await certifying.finally(() => this.#certifying.delete(ca));
     if (responder !== undefined) this.#responders.set(ca, responder);
     return responder;
@@ -275,8 +271,7 @@ function isNamed(
   ca: RespondingIssuer,
   { hash: name, issuerNameHash, issuerKeyHash }: CertId,
 ): boolean {
-  const known = HASHES.get(ca) ?? hashesOf(ca);
-  HASHES.set(ca, known);
+  const known = HASHES.getOrInsertComputed(ca, hashesOf);
   return name !== undefined && known[name] === `${toHex(issuerNameHash)} ${toHex(issuerKeyHash)}`;
 }
 

@@ -24,7 +24,7 @@ import {
 } from '../../../core/features/revocation/replacement.ts';
 import { primaryNames } from '../../../core/lib/names/imported-names.ts';
 import type { Reader } from '../../../io/store/reader.ts';
-import { loadRecords, oneOf, paddedChunks } from '../../api/find.ts';
+import { chunks, loadRecords, oneOf, paddedChunks } from '../../api/find.ts';
 import type { Infer } from '../../api/schema.ts';
 import { type ChangeSource, QueryCache } from '../../node/query-cache.ts';
 import { REPLACED, REVOKED, WAITING } from '../certificates/queries/certificates.ts';
@@ -96,19 +96,16 @@ async function staleRecallTerms(reader: Reader, nowMs: number): Promise<Map<stri
     FROM search_terms WHERE term >= ? AND term < ?) t WHERE n > 1`;
   const hits = await queryHits(reader, sql, [TERMS.recall, BEYOND]);
   const stale: StaleTerm[] = [];
-  for (let at = 0; at < hits.length; at += PAGE) {
-    const part = hits.slice(at, at + PAGE);
-    const records = await loadRecords(
-      reader,
-      'certificate',
-      part.map(({ id }) => id),
-    );
+  for (const part of chunks(hits, PAGE)) {
+    const ids = part.map(({ id }) => id);
+    const records = await loadRecords(reader, 'certificate', ids);
     for (const { term, id } of part) {
       const record = records.get(id);
       if (record === undefined || recallTermOf(record) === term) continue;
       const isReplaced = replacedMsOf(record) !== undefined;
       const isLive = isValid(record, nowMs);
-      const countsIn = [true, isReplaced, isRevoked(record), isLive && !isReplaced, isLive];
+      const isRevoked = CERTIFICATE.read(record, 'status') === 'revoked';
+      const countsIn = [true, isReplaced, isRevoked, isLive && !isReplaced, isLive];
       stale.push({ term, id, countsIn });
     }
   }
@@ -168,20 +165,14 @@ export async function recalledAfter(
   const sql = `SELECT t.term, t.at_ms, t.id FROM search_terms t WHERE ${recalls.sql}
       AND t.term >= ? AND (t.term > ? OR t.at_ms > ? OR (t.at_ms = ? AND t.id > ?))
       AND t.at_ms > ? AND NOT ${REVOKED} ORDER BY t.term, t.at_ms, t.id LIMIT ${PAGE}`;
-  const rows = await reader.rows(sql, [...recalls.values, term, term, atMs, atMs, id, nowMs]);
-  const found = await loadRecords(
-    reader,
-    'certificate',
-    rows.map((row) => String(row[2])),
-  );
-  const end = rows.length === PAGE ? rows.at(-1) : undefined;
-  return {
-    records: rows.flatMap((row) => {
-      const record = found.get(String(row[2]));
-      return record && recallOf(record) && recallTermOf(record) === row[0] ? [record] : [];
-    }),
-    next: end && { term: String(end[0]), atMs: Number(end[1]), id: String(end[2]) },
-  };
+  const hits = await queryHits(reader, sql, [...recalls.values, term, term, atMs, atMs, id, nowMs]);
+  const ids = hits.map((hit) => hit.id);
+  const found = await loadRecords(reader, 'certificate', ids);
+  const records = hits.flatMap((hit) => {
+    const record = found.get(hit.id);
+    return record && recallOf(record) && recallTermOf(record) === hit.term ? [record] : [];
+  });
+  return { records, next: hits[PAGE - 1] };
 }
 
 /** Looks for an active recall, without reading the history of past recalls again and again. */
@@ -280,8 +271,4 @@ async function historyOf(
   const firstMs = firstRecallMs(entries);
   if (firstMs < fromMs) await read(firstMs, fromMs);
   return entries;
-}
-
-function isRevoked(record: StoredRecord): boolean {
-  return CERTIFICATE.read(record, 'status') === 'revoked';
 }

@@ -8,13 +8,13 @@ import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
 import { type RouteRequest, route } from '../../api/route.ts';
 import { optionalDetail } from '../../api/search.ts';
 import { optionalFlag } from '../../api/shape.ts';
-import type { Authorities } from '../ca/issuers.ts';
+import { type Authorities, ownCertificates } from '../ca/issuers.ts';
 import { requireScope } from '../certificates/api/certificates.ts';
 import { showCertificate } from '../certificates/queries/certificates.ts';
 import { findHolder } from '../certificates/queries/devices.ts';
 import { namedAs } from '../certificates/queries/renewals.ts';
 import { findSameKey } from '../certificates/queries/same-key.ts';
-import { knownIssuers, ownCertificates } from './import/issuers.ts';
+import { knownIssuers } from './import/issuers.ts';
 import { REVOKED_CERTIFICATE } from './schemas.ts';
 
 const MISSING = ['not_found', 'peers_unreachable'];

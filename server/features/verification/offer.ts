@@ -92,10 +92,7 @@ function offerOf(config: Config, all: Cas, samples: readonly Sample[], routes: C
     .filter(({ rootPem }) => !retired.includes(rootPem))
     .flatMap(({ rootPem }) => parseCertificates(rootPem).slice(-1));
   const fetched = new Map<string, Promise<Crl | undefined>>();
-  const get: CrlRoutes = (path) => {
-    if (!fetched.has(path)) fetched.set(path, routes(path));
-    return fetched.get(path)!;
-  };
+  const get: CrlRoutes = (path) => fetched.getOrInsertComputed(path, routes);
   const crlOf = async (issuer: Certificate): Promise<Crl | undefined> => {
     const key = keyHash(issuer);
     const own = cas.find(({ keyHashes }) => keyHashes[0] === key);

@@ -3,7 +3,6 @@
 
 import { issuerNames } from '../../../../core/features/acme/authorizations/persistent-record.ts';
 import { CHALLENGE_TYPES } from '../../../../core/features/acme/contract/validation.ts';
-import { EAB } from '../../../../core/features/acme/records/kinds.ts';
 import { parseNetwork } from '../../../../core/lib/names/ip-network.ts';
 import { widensPolicy } from '../../../../io/http/address-policy.ts';
 import { quote } from '../../../../io/printable.ts';

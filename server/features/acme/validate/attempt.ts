@@ -21,80 +21,37 @@ export interface Attempt {
 
 /** The attempts in progress. */
 export class AttemptSet {
-  readonly #running = new InFlight<RunningAttempt<unknown>>();
+  /** For each, the function that fails it. */
+  readonly #running = new InFlight<(failure: ProbeFailure) => void>();
 
   /** The outcome of `work`, or a rejection with a ProbeFailure once `timeoutMs` have passed. */
-  run<T>(timeoutMs: number, work: (attempt: Attempt) => Promise<T>): Promise<T> {
-    return new Promise<T>((resolve, reject) => {
-      const attempt = new RunningAttempt<T>(timeoutMs, resolve, reject, () => {
-        this.#running.take(ticket);
-      });
-      const ticket = this.#running.add(attempt as RunningAttempt<unknown>);
-      work(attempt).then(
-        (value) => attempt.succeed(value),
-        (error: unknown) => attempt.fail(error),
-      );
-    });
+  async run<T>(timeoutMs: number, work: (attempt: Attempt) => Promise<T>): Promise<T> {
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    const owned: Destroyable[] = [];
+    let step = { problem: 'serverInternal' as ValidationFailure, what: 'starting' };
+    let hasEnded = false;
+    const timer = setTimeout(() => {
+      const waited = formatDuration(Math.round(timeoutMs));
+      reject(failed(step.problem, `timed out after ${waited} while ${step.what}`));
+    }, timeoutMs);
+    const ticket = this.#running.add(reject);
+    try {
+      work({
+        begin: (problem, what) => (step = { problem, what }),
+        // A slow DNS lookup can finish after the deadline, so close anything opened afterwards.
+        own: (resource) => (hasEnded ? resource.destroy() : owned.push(resource)),
+      }).then(resolve, reject);
+      return await promise;
+    } finally {
+      hasEnded = true;
+      clearTimeout(timer);
+      for (const resource of owned) resource.destroy();
+      this.#running.take(ticket);
+    }
   }
 
   /** Fails every attempt in progress. */
   cancel(failure: ProbeFailure): void {
-    for (const attempt of this.#running.members()) attempt.fail(failure);
-  }
-}
-
-class RunningAttempt<T> implements Attempt {
-  readonly #owned: Destroyable[] = [];
-  readonly #timer: NodeJS.Timeout;
-  readonly #resolve: (value: T) => void;
-  readonly #reject: (error: unknown) => void;
-  readonly #onEnd: () => void;
-  #problem: ValidationFailure = 'serverInternal';
-  #what = 'starting';
-  #ended = false;
-
-  constructor(
-    timeoutMs: number,
-    resolve: (value: T) => void,
-    reject: (error: unknown) => void,
-    onEnd: () => void,
-  ) {
-    this.#resolve = resolve;
-    this.#reject = reject;
-    this.#onEnd = onEnd;
-    this.#timer = setTimeout(() => {
-      const waitedMs = Math.round(timeoutMs);
-      this.fail(
-        failed(this.#problem, `timed out after ${formatDuration(waitedMs)} while ${this.#what}`),
-      );
-    }, timeoutMs);
-  }
-
-  begin(problem: ValidationFailure, what: string): void {
-    this.#problem = problem;
-    this.#what = what;
-  }
-
-  own(resource: Destroyable): void {
-    // A slow DNS lookup can finish after the deadline, so close anything opened afterwards.
-    if (this.#ended) resource.destroy();
-    else this.#owned.push(resource);
-  }
-
-  succeed(value: T): void {
-    if (this.#end()) this.#resolve(value);
-  }
-
-  fail(error: unknown): void {
-    if (this.#end()) this.#reject(error);
-  }
-
-  #end(): boolean {
-    if (this.#ended) return false;
-    this.#ended = true;
-    clearTimeout(this.#timer);
-    for (const resource of this.#owned) resource.destroy();
-    this.#onEnd();
-    return true;
+    for (const fail of this.#running.members()) fail(failure);
   }
 }

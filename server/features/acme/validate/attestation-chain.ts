@@ -50,7 +50,9 @@ export function readChain(
   const [leaf, ...others] = ders.map(parse);
   requireInTime(leaf!, nowMs);
   const issuers = others.filter((certificate) => isInTime(certificate, nowMs));
-  const anchors = anchorsOf(roots).filter((certificate) => isInTime(certificate, nowMs));
+  const anchors = ANCHORS.getOrInsertComputed(roots, () =>
+    roots.map((root) => new X509Certificate(fromBase64(root)!)),
+  ).filter((certificate) => isInTime(certificate, nowMs));
   if (!isTrusted(leaf!, issuedUnder(anchors, issuers), anchors)) {
     const issuer = leaf!.issuer?.replaceAll('\n', ', ') || 'an unnamed CA';
     refuse(`the device certificate, issued by "${issuer}", does not chain to a trusted root`);
@@ -124,14 +126,6 @@ function parse(der: CborValue): X509Certificate {
     // Fall through to the rejection, because OpenSSL's error message is not helpful.
   }
   return refuse('an attestation certificate (x5c) is not valid DER');
-}
-
-function anchorsOf(roots: readonly string[]): readonly X509Certificate[] {
-  const known = ANCHORS.get(roots);
-  if (known !== undefined) return known;
-  const anchors = roots.map((root) => new X509Certificate(fromBase64(root)!));
-  ANCHORS.set(roots, anchors);
-  return anchors;
 }
 
 function isInTime({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {

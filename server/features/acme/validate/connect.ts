@@ -196,12 +196,8 @@ function described({ label, optional }: AddressRefusal): string {
 function familiesInTurn(addresses: readonly string[]): readonly string[] {
   const ipv6 = addresses.filter((address) => address.includes(':'));
   const ipv4 = addresses.filter((address) => !address.includes(':'));
-  const turns = Math.max(ipv6.length, ipv4.length);
-  const ordered: string[] = [];
-  for (let i = 0; i < turns; i++) {
-    ordered.push(...ipv6.slice(i, i + 1), ...ipv4.slice(i, i + 1));
-  }
-  return ordered;
+  const turns = ipv6.flatMap((address, at) => [address, ...ipv4.slice(at, at + 1)]);
+  return [...turns, ...ipv4.slice(ipv6.length)];
 }
 
 function connected(socket: net.Socket, timeoutMs: number): Promise<void> {

@@ -4,6 +4,7 @@
 
 import { createHash, createPublicKey, type KeyObject, verify } from 'node:crypto';
 import { errorMessage } from '../../../../core/lib/errors.ts';
+import { ownValue } from '../../../../core/lib/json.ts';
 import { NoSuchRecord, type Resolver } from '../../../../io/dns/resolver.ts';
 import { quoted } from './failure.ts';
 import type { Entity, HeaderField } from './mail-message.ts';
@@ -26,6 +27,11 @@ const ALGORITHMS: ReadonlyMap<string, string> = new Map([
   ['rsa-sha256', 'rsa'],
   ['ed25519-sha256', 'ed25519'],
 ]);
+/** §3.4 */
+const CANONICALIZATIONS: Record<string, { header: Canonical; body: Canonical }> = {
+  simple: { header: (raw) => raw, body: (body) => `${withoutEmptyEnd(body)}\r\n` },
+  relaxed: { header: relaxedField, body: relaxedBody },
+};
 /** Each signed name is looked up among all header fields. */
 const MAX_SIGNED_FIELDS = 1000;
 /** Enough for RSA with 16,384 bits. Node.js takes quadratic time to decode a long exponent. */
@@ -65,7 +71,9 @@ async function verifySignature(
 ): Promise<DkimFailure | undefined> {
   const error = tagsError(tags, nowMs);
   if (error !== undefined) return { reason: `its DKIM signature ${error}` };
-  const [ofHeader, ofBody] = canonicalsOf(tags.get('c'));
+  const [forHeader = '', forBody = 'simple'] = (tags.get('c') ?? 'simple').toLowerCase().split('/');
+  const ofHeader = ownValue(CANONICALIZATIONS, forHeader)?.header;
+  const ofBody = ownValue(CANONICALIZATIONS, forBody)?.body;
   if (ofHeader === undefined || ofBody === undefined) {
     return { reason: 'its DKIM signature has an unknown canonicalization' };
   }
@@ -182,31 +190,11 @@ function signedNames(tags: Tags): readonly string[] {
   return listed(tags.get('h')).map((name) => name.toLowerCase());
 }
 
-/** §3.4: the canonicalization algorithms for the header and the body. */
-function canonicalsOf(
-  text = 'simple/simple',
-): readonly [Canonical | undefined, Canonical | undefined] {
-  const [header = '', body = 'simple'] = text.toLowerCase().split('/');
-  const ofHeader = new Map([
-    ['simple', (raw: string) => raw],
-    ['relaxed', relaxedField],
-  ]);
-  const ofBody = new Map([
-    ['simple', simpleBody],
-    ['relaxed', relaxedBody],
-  ]);
-  return [ofHeader.get(header), ofBody.get(body)];
-}
-
 function relaxedField(raw: string): string {
   const colon = raw.indexOf(':');
   const value = raw.slice(colon + 1).replace(/\r\n/g, '');
   const name = raw.slice(0, colon).trim().toLowerCase();
   return `${name}:${value.replace(/[ \t]+/g, ' ').replace(/^ | $/g, '')}\r\n`;
-}
-
-function simpleBody(body: string): string {
-  return `${withoutEmptyEnd(body)}\r\n`;
 }
 
 function relaxedBody(body: string): string {

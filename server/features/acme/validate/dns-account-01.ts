@@ -32,20 +32,12 @@ export async function probeDnsAccount01(
     } catch (error) {
       if (!(error instanceof ProbeFailure)) throw error;
       // §3.4: tell the client which account URL the name was derived from.
-      failures.push(forAccount(error, url));
+      const hint = `the record name is derived from the account URL ${url}`;
+      failures.push(error.reworded(`${error.message} (${hint})`));
     }
   }
   // The name that has a digest is the one that the client uses.
   throw failures.find(({ txt }) => txt?.digests.length) ?? failures[0];
-}
-
-function forAccount({ problem, message, final, txt }: ProbeFailure, url: string): ProbeFailure {
-  return new ProbeFailure(
-    problem,
-    `${message} (the record name is derived from the account URL ${url})`,
-    final,
-    txt,
-  );
 }
 
 /** §3.2: the first ten bytes of the hash in base32, which needs no padding then. */

@@ -35,7 +35,13 @@ export async function probeDnsPersist01(
   const owner = `_validation-persist.${record.domain}`;
   attempt.begin('dns', `looking up TXT for ${owner}`);
   const wanted = exampleOf(request, record);
-  const texts = await textsAt(resolver, owner, wanted);
+  const lookup = resolver.texts(owner).catch(txtLookupFailed);
+  const texts = await lookup.catch((error: unknown) => {
+    // If there is no record yet, the error tells the client what to publish.
+    throw error instanceof ProbeFailure
+      ? error.reworded(`${error.message}; expected ${wanted}`)
+      : error;
+  });
   const digests = digestsOf(request, record);
   const judgements = texts.map((text) => judge(text, request, record, digests));
   const ends = judgements.flatMap((one) => (typeof one === 'string' ? [] : [one.untilMs]));
@@ -45,21 +51,6 @@ export async function probeDnsPersist01(
   }
   const reasons = [...new Set(judgements)].slice(0, 3).join('; ');
   throw failed('unauthorized', `TXT ${owner}: expected ${wanted}, but ${reasons}`);
-}
-
-/** If there is no record yet, the error tells the client what to publish. */
-async function textsAt(
-  resolver: Resolver,
-  owner: string,
-  wanted: string,
-): Promise<readonly string[]> {
-  try {
-    return await resolver.texts(owner).catch(txtLookupFailed);
-  } catch (error) {
-    if (!(error instanceof ProbeFailure)) throw error;
-    const { problem, message, final } = error;
-    throw new ProbeFailure(problem, `${message}; expected ${wanted}`, final);
-  }
 }
 
 function judge(

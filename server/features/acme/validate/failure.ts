@@ -29,6 +29,10 @@ export class ProbeFailure extends Error {
     this.final = final;
     this.txt = txt;
   }
+
+  reworded(detail: string): ProbeFailure {
+    return new ProbeFailure(this.problem, detail, this.final, this.txt);
+  }
 }
 
 /** A transient failure, which a retry may fix. */
@@ -70,10 +74,7 @@ export function quoted(
 
 /** The message of any thrown value. Node's system error codes are spelled out. */
 export function reasonOf(error: unknown): string {
-  const code = errorCode(error);
-  const sentence = code === undefined ? undefined : ownValue(SYSTEM_ERRORS, code);
-  if (sentence !== undefined) return sentence;
-  return errorMessage(error);
+  return ownValue(SYSTEM_ERRORS, errorCode(error) ?? '') ?? errorMessage(error);
 }
 
 const SYSTEM_ERRORS: Readonly<Record<string, string>> = {

@@ -57,45 +57,26 @@ export async function probeHttp01(
 
 function nextTarget(tools: Http01Tools, reply: Reply, mayBeAddress: boolean): HttpTarget {
   const { status, location } = reply.answer;
-  if (location === undefined) {
-    throw failed(
-      'incorrectResponse',
-      `${describeTarget(reply)}: status ${status} without a Location`,
-    );
-  }
-  const { urlCharacters } = tools.limits;
-  return redirectTarget(location, reply.target, {
-    ports: tools.ports,
-    mayBeAddress,
-    urlCharacters,
-  });
+  if (location === undefined) throw incorrect(reply, `status ${status} without a Location`);
+  const rules = { ports: tools.ports, mayBeAddress, urlCharacters: tools.limits.urlCharacters };
+  return redirectTarget(location, reply.target, rules);
 }
 
 function checkAnswer(reply: Reply, keyAuthorization: string, redirected: boolean): void {
   const { status, body, truncated } = reply.answer;
-  if (status !== 200) {
-    throw failed(
-      'incorrectResponse',
-      `${describeTarget(reply)}: expected status 200, got ${status}`,
-    );
-  }
+  if (status !== 200) throw incorrect(reply, `expected status 200, got ${status}`);
   // §8.3: trailing white space is ignored; anything else must match byte for byte.
   if (!truncated && body.toString('latin1').trimEnd() === keyAuthorization) return;
   const invisible = truncated ? undefined : invisibleDifference(body, keyAuthorization);
-  if (invisible !== undefined) {
-    throw failed(
-      'incorrectResponse',
-      `${describeTarget(reply)}: the key authorization ${invisible}`,
-    );
-  }
+  if (invisible !== undefined) throw incorrect(reply, `the key authorization ${invisible}`);
   const size = truncated ? `more than ${body.length} bytes` : `${body.length} bytes`;
   const got = redirected ? size : `${size} starting with ${quoted(body)}`;
   const wanted = `expected the key authorization ${quoted(keyAuthorization, 200)}`;
-  throw failed('incorrectResponse', `${describeTarget(reply)}: ${wanted}, got ${got}`);
+  throw incorrect(reply, `${wanted}, got ${got}`);
 }
 
-function describeTarget({ target, peer }: Reply): string {
-  return `${urlOf(target)} [${peer}]`;
+function incorrect({ target, peer }: Reply, detail: string): ProbeFailure {
+  return failed('incorrectResponse', `${urlOf(target)} [${peer}]: ${detail}`);
 }
 
 async function fetchOnce(tools: Http01Tools, attempt: Attempt, target: HttpTarget): Promise<Reply> {
@@ -107,7 +88,7 @@ async function fetchOnce(tools: Http01Tools, attempt: Attempt, target: HttpTarge
     return { answer, target, peer };
   } catch (error) {
     if (!(error instanceof ProbeFailure)) throw error;
-    throw new ProbeFailure(error.problem, `${urlOf(target)}: ${error.message}`, error.final);
+    throw error.reworded(`${urlOf(target)}: ${error.message}`);
   }
 }
 

@@ -35,6 +35,7 @@ import {
   keyAt,
   newIntermediateKey,
   openSession,
+  requireServer,
   selectCa,
 } from './session.ts';
 
@@ -114,8 +115,7 @@ export async function createRoot(values: OptionValues, context: Context): Promis
 /** Swaps the default and the alternate chain. */
 export async function changeRoot(values: OptionValues, context: Context): Promise<void> {
   const session = await openSession(await selectCa(values, context));
-  if (session.later === undefined)
-    throw new CaError({ problem: 'this needs a running server', fix: 'start it first' });
+  requireServer(session, 'this');
   const files = latestGeneration(session.history);
   const proposal = switchRoot(files, values.has('back'));
   const changed = files.parents.some((each, at) => each !== proposal.certificates[at + 1]);

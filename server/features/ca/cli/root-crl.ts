@@ -33,19 +33,20 @@ import { messageText, paragraphs } from '../../../cli/layout.ts';
 import { show, warnIfGiven } from '../../../cli/server-command.ts';
 import { fingerprint } from '../authorities.ts';
 import { exposedKeysText, fetchCas, refuseExposedSuccessor } from './exposed-keys.ts';
-import { approve, fetchImpact, type Impact } from './plan.ts';
+import { approve, fetchImpact } from './plan.ts';
 import { parseReason } from './reason.ts';
 import { withRootKey } from './renewal.ts';
 import { serialToRevoke } from './revoked-serial.ts';
 import { confirmCrl, knownCertificates } from './server-state.ts';
-import { type CaSession, openSession, publish, selectCa } from './session.ts';
+import { type CaSession, openSession, publish, requireServer, selectCa } from './session.ts';
 
 const { cACompromise, superseded } = REVOCATION_REASONS;
 /** An imported root may have revoked thousands. `--json` lists them all. */
 const MAX_SERIALS_SHOWN = 20;
 
 export async function renewRootCrl(values: OptionValues, context: Context): Promise<void> {
-  const session = await openRunning(values, context);
+  const session = await openSession(await selectCa(values, context));
+  requireServer(session, 'publishing the CRL');
   const { ca, history, caContext } = session;
   const { root, files } = await withRootKey(session, (access, file) => {
     return beginCeremony(access, history, file, generationsOf(history));
@@ -66,15 +67,8 @@ export async function renewRootCrl(values: OptionValues, context: Context): Prom
   const details = (await fetchCas(session.config)).find(({ id }) => id === ca.id);
   if (details !== undefined) refuseExposedSuccessor(details, listed);
   const entries = listed.map((each) => ({ serial: each, atMs: caContext.nowMs, reason }));
-  const plan = {
-    steps: stepsOf(root, entries, signed, known),
-    impact: await impactOf(session, root, entries),
-    risks: [
-      ...firstCrlRisks(session, root),
-      ...subordinateRisks(session, root, entries),
-      ...entries.slice(0, 1).flatMap((entry) => risksOf(session, entry, signed, known)),
-    ],
-  };
+  const plan = await crlPlan(session, root, entries, known);
+  plan.risks.push(...entries.slice(0, 1).flatMap((each) => risksOf(session, each, signed, known)));
   if (!(await approve(session, plan))) return;
   const revoked = await publishCrl(session, root, entries);
   show(values, context, { ca: ca.id, revoked }, (answer) => {
@@ -87,7 +81,8 @@ export async function renewRootCrl(values: OptionValues, context: Context): Prom
 
 /** Has an earlier root revoke itself, and every certificate that it is known to have signed. */
 export async function retireRoot(values: OptionValues, context: Context): Promise<void> {
-  const session = await openRunning(values, context);
+  const session = await openSession(await selectCa(values, context));
+  requireServer(session, 'publishing the CRL');
   const { ca, caContext } = session;
   const root = await earlierRoot(session);
   const known = await knownCertificates(session);
@@ -98,8 +93,8 @@ export async function retireRoot(values: OptionValues, context: Context): Promis
     const reason = surviving.includes(keyHash(each)) ? superseded : cACompromise;
     return { serial: each.serial, atMs: caContext.nowMs, reason };
   });
-  const impact = await impactOf(session, root, entries);
-  const [stopped] = impact.stoppedCas;
+  const plan = await crlPlan(session, root, entries, known);
+  const [stopped] = plan.impact.stoppedCas;
   if (stopped !== undefined) {
     throw new CaError({
       problem: `CA ${stopped} still issues under this root`,
@@ -107,26 +102,12 @@ export async function retireRoot(values: OptionValues, context: Context): Promis
     });
   }
   const name = formatSubject(root.certificate);
-  const risks = [
-    ...firstCrlRisks(session, root),
-    ...subordinateRisks(session, root, entries),
-    `this permanently cuts off clients that trust only ${name}`,
-  ];
-  const steps = stepsOf(root, entries, signed, known);
-  if (!(await approve(session, { steps, impact, risks }))) return;
+  plan.risks.push(`this permanently cuts off clients that trust only ${name}`);
+  if (!(await approve(session, plan))) return;
   const revoked = await publishCrl(session, root, entries);
   const rootSha256 = fingerprint(toPem('CERTIFICATE', root.certificate.der));
   show(values, context, { ca: ca.id, root: name, rootSha256, revoked }, (answer) => {
     return paragraphs(`retired the root ${answer.root}`, 'next: remove it from every trust store');
-  });
-}
-
-async function openRunning(values: OptionValues, context: Context): Promise<CaSession> {
-  const session = await openSession(await selectCa(values, context));
-  if (session.later !== undefined) return session;
-  throw new CaError({
-    problem: 'publishing the CRL needs a running server',
-    fix: 'start it first',
   });
 }
 
@@ -154,18 +135,31 @@ async function earlierRoot(session: CaSession): Promise<Issuer> {
   });
 }
 
-function stepsOf(
+async function crlPlan(
+  session: CaSession,
   root: Issuer,
   entries: readonly RevokedEntry[],
-  signed: readonly Certificate[],
   known: readonly Certificate[],
-): readonly string[] {
-  const revocations = entries.map(({ serial, reason }) => {
-    const certificate = signed.find((each) => each.serial === serial);
+) {
+  const signer = root.certificate;
+  const listed = entries.map((entry) => ({ ...entry, parent: keyHash(signer) }));
+  const steps = entries.map(({ serial, reason }) => {
+    const certificate = known.find((each) => each.serial === serial && isSignedBy(each, signer));
     const name = certificate ? ` (${describeCertificate(certificate, known)})` : '';
     return `permanently revoke ${serial}${name}, with reason ${reasonName(reason)}`;
   });
-  return [...revocations, `publish a new CRL for ${formatSubject(root.certificate)}`];
+  // The server cannot count what a subordinate CA has issued.
+  const broken = session.history.subordinates
+    .filter(({ state }) => ['valid', 'replaced'].includes(state(session.caContext.nowMs)))
+    .filter(({ certificate }) => isListedIn(listed, certificate, [signer]))
+    .map(({ certificate }): Explained => {
+      return `this breaks every chain through the subordinate CA ${certificate.serial} (${formatSubject(certificate)})`;
+    });
+  return {
+    steps: [...steps, `publish a new CRL for ${formatSubject(signer)}`],
+    impact: await fetchImpact(session.config, { revoke: listed.map(revocationId) }),
+    risks: [...firstCrlRisks(session, root), ...broken],
+  };
 }
 
 /** By its subject alone, a cross-certificate would be mistaken for the root that it certifies. */
@@ -174,16 +168,6 @@ function describeCertificate(certificate: Certificate, known: readonly Certifica
   const rootKeys = known.filter(isSelfIssued).map(keyHash);
   const isCross = !isSelfIssued(certificate) && rootKeys.includes(keyHash(certificate));
   return isCross ? `the cross-certificate of ${subject}` : subject;
-}
-
-function impactOf(
-  { config }: CaSession,
-  root: Issuer,
-  entries: readonly RevokedEntry[],
-): Promise<Impact> {
-  const parent = keyHash(root.certificate);
-  const revoke = entries.map((entry) => revocationId({ ...entry, parent }));
-  return fetchImpact(config, { revoke });
 }
 
 function firstCrlRisks({ ca, history }: CaSession, root: Issuer): readonly Explanation[] {
@@ -198,21 +182,6 @@ function firstCrlRisks({ ca, history }: CaSession, root: Issuer): readonly Expla
         `${ca.id}, and then run this command`,
     },
   ];
-}
-
-/** The server cannot count what a subordinate CA has issued. */
-function subordinateRisks(
-  { history, caContext }: CaSession,
-  root: Issuer,
-  entries: readonly RevokedEntry[],
-): readonly string[] {
-  const listed = entries.map((entry) => ({ ...entry, parent: keyHash(root.certificate) }));
-  return history.subordinates
-    .filter(({ state }) => ['valid', 'replaced'].includes(state(caContext.nowMs)))
-    .filter(({ certificate }) => isListedIn(listed, certificate, [root.certificate]))
-    .map(({ certificate }) => {
-      return `this breaks every chain through the subordinate CA ${certificate.serial} (${formatSubject(certificate)})`;
-    });
 }
 
 /** Ways in which the revocation may do less than the operator expects. */

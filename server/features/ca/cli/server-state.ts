@@ -4,6 +4,7 @@
 import { unlistedSerials } from '../../../../core/features/ca/hierarchy.ts';
 import type { CaRevocation } from '../../../../core/features/ca/records.ts';
 import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
+import type { RevokedEntry } from '../../../../io/pki/x509/crl.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import type { Infer } from '../../../api/schema.ts';
@@ -24,11 +25,6 @@ export interface Target {
   readonly ca: { readonly id: string };
   readonly context: Context;
 }
-
-const NOT_APPLIED = {
-  problem: 'the CRL was stored, but the server has not applied it',
-  fix: 'check its log',
-};
 
 export function fetchState({ config, ca }: Target): Promise<ServerState> {
   return callRoute(config, 'GET /admin/ca/{ca}/state', { ca: ca.id }, 'records');
@@ -90,10 +86,7 @@ export async function confirmEntries(
   target: Target,
   entries: readonly CaRevocation[],
 ): Promise<void> {
-  const state = await fetchState(target);
-  if (unlistedSerials(entries, { revoked: state.records.revocations }).length > 0) {
-    throw new CaError(NOT_APPLIED);
-  }
+  requireApplied(entries, (await fetchState(target)).records.revocations);
 }
 
 /** Throws unless the server has all entries of this CRL, and knows of no others. */
@@ -105,13 +98,17 @@ export async function confirmCrl(
   const state = await fetchState(target);
   const crl = parseCrl(der);
   const revoked = state.records.revocations.filter(({ parent }) => parent === keyHash(root));
-  if (unlistedSerials(crl.revoked, { revoked }).length > 0) {
-    throw new CaError(NOT_APPLIED);
-  }
+  requireApplied(crl.revoked, revoked);
   const unlisted = unlistedSerials(revoked, crl);
   if (unlisted.length === 0) return;
   throw new CaError({
     problem: `the CRL was stored, but it lacks ${unlisted.join(', ')}, which was revoked in the meantime`,
     fix: 'run akamu ca root-list again',
   });
+}
+
+function requireApplied(entries: readonly RevokedEntry[], revoked: readonly CaRevocation[]): void {
+  if (unlistedSerials(entries, { revoked }).length === 0) return;
+  const problem = 'the CRL was stored, but the server has not applied it';
+  throw new CaError({ problem, fix: 'check its log' });
 }

@@ -135,6 +135,12 @@ export async function openSession(command: CaCommand): Promise<CaSession> {
   return { ...command, later, secret, nextKeys, history };
 }
 
+/** `action` is the subject of the refusal. */
+export function requireServer({ later }: CaSession, action: string): void {
+  if (later !== undefined) return;
+  throw new CaError({ problem: `${action} needs a running server`, fix: 'start it first' });
+}
+
 /** Opens the key at `location`, or generates one there. `label` names the setting or option. */
 export function keyAt(
   { ca, caContext, context, values, newKeys }: CaCommand,
@@ -379,9 +385,8 @@ export function installedText({
 
 /** A new key has its own CRL, which must be served somewhere. */
 function requireSuccessors(session: CaSession, isLocal: boolean): void {
-  const { ca, later } = session;
-  if (later === undefined)
-    throw new CaError({ problem: 'a new key needs a running server', fix: 'start it first' });
+  const { ca } = session;
+  requireServer(session, 'a new key');
   if (!isLocal) requireReplicable(session);
   if (ca.crlUrl === undefined || ca.successorAddresses?.('').crlUrl !== undefined) return;
   throw new CaError({

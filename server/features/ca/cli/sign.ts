@@ -40,7 +40,7 @@ import {
 } from '../subordinates/succession.ts';
 import { approve } from './plan.ts';
 import { withRootKey } from './renewal.ts';
-import { type CaSession, openSession, selectCa } from './session.ts';
+import { type CaSession, openSession, requireServer, selectCa } from './session.ts';
 import { chooseCa } from './show.ts';
 import { signingPlan } from './sign-plan.ts';
 
@@ -55,7 +55,7 @@ interface SignedSubordinate extends Omit<SubordinateDetails, 'state'> {
 
 export async function signSubordinate(values: OptionValues, context: Context): Promise<void> {
   const days = daysOption(values, 'days', { min: 1, max: MAX_DAYS });
-  const pathLength = numberOption(values, 'path-length', 0, MAX_PATH_LENGTH) ?? 0;
+  const pathLength = pathLengthOption(values);
   const names = namesOption(values);
   const file = textOption(values, 'CSR')!;
   const request = readRequest(readFileBytes(file));
@@ -76,12 +76,7 @@ export async function signSubordinate(values: OptionValues, context: Context): P
 
   const session = await openSession(selected);
   const { ca, history, caContext } = session;
-  if (session.later === undefined) {
-    throw new CaError({
-      problem: 'recording a subordinate CA needs a running server',
-      fix: 'start it first',
-    });
-  }
+  requireServer(session, 'recording a subordinate CA');
   const succession = await checkOnServer(session, request.value);
   const ceremony = await withRootKey(session, (access, at) => beginCeremony(access, history, at));
   const permittedNames = names ?? inheritedNames(ca.nameConstraints, ceremony);
@@ -190,11 +185,10 @@ function summaryText(details: SignedSubordinate, out: string | undefined): strin
   ]);
 }
 
-function numberOption(values: OptionValues, name: string, min: number, max: number) {
-  const text = textOption(values, name);
-  if (text === undefined) return undefined;
-  if (/^\d+$/.test(text) && min <= Number(text) && Number(text) <= max) return Number(text);
-  throw new UsageError(`--${name} must be a whole number from ${min} to ${max}`);
+function pathLengthOption(values: OptionValues): number {
+  const text = textOption(values, 'path-length') ?? '0';
+  if (/^\d+$/.test(text) && Number(text) <= MAX_PATH_LENGTH) return Number(text);
+  throw new UsageError(`--path-length must be a whole number from 0 to ${MAX_PATH_LENGTH}`);
 }
 
 /** An empty value is an error, because it is more likely an unset variable than "no limit". */

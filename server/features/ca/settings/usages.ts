@@ -25,31 +25,28 @@ export function usageWarnings(config: Config): readonly Violation[] {
     const checks = [ekuWarnings, keyUsageWarnings, timeStampingWarnings];
     return checks
       .flatMap((check) => check(profile))
-      .map(({ key, ...warning }) => ({ paths: [[...path, key], path], ...warning }));
+      .map(({ key, ...warning }): Violation => {
+        return { paths: [[...path, key], path], reportedAs: 'warning', ...warning };
+      });
   });
 }
 
 function ekuWarnings(profile: ProfileConfig): readonly Warning[] {
   const { purposes } = usagesOf(profile);
-  const found: Warning[] = [];
-  const warn = (message: string, fix: string, reportedAs?: Warning['reportedAs']): void => {
-    found.push({ key: 'eku', message, fix, reportedAs });
-  };
-  for (const oid of purposes.filter((each) => !isEncodable(each))) {
-    const message = `${oid} is not a valid OID, so no certificate can be issued`;
-    warn(message, 'correct it, or remove it', 'warning');
-  }
+  const errors = purposes
+    .filter((oid) => !isEncodable(oid))
+    .map((oid): Warning => {
+      const message = `${oid} is not a valid OID, so no certificate can be issued`;
+      return { key: 'eku', message, fix: 'correct it, or remove it' };
+    });
   if (purposes.some(({ length }) => length > MAX_OID_LENGTH)) {
     const message = `ACME orders fail with an OID of over ${MAX_OID_LENGTH} characters`;
-    warn(message, 'use a shorter OID', 'warning');
+    errors.push({ key: 'eku', message, fix: 'use a shorter OID' });
   }
-  if (purposes.includes(OID.anyExtendedKeyUsage) && !purposes.some(findPurpose)) {
-    warn(
-      'OpenSSL does not accept anyExtendedKeyUsage for TLS or S/MIME',
-      'add each usage that you need to eku, such as "server_auth"',
-    );
-  }
-  return found;
+  if (!purposes.includes(OID.anyExtendedKeyUsage) || purposes.some(findPurpose)) return errors;
+  const message = 'OpenSSL does not accept anyExtendedKeyUsage for TLS or S/MIME';
+  const fix = 'add each usage that you need to eku, such as "server_auth"';
+  return [...errors, { key: 'eku', message, fix, reportedAs: undefined }];
 }
 
 /** X.690 §8.19.4: under the arcs 0 and 1, the second arc is at most 39. */
@@ -70,7 +67,6 @@ function keyUsageWarnings(profile: ProfileConfig): readonly Warning[] {
       key: 'key_usage',
       message: `most software rejects these certificates for ${name ?? oid}`,
       fix: `add "${settingOf(needs[0]!)}" to key_usage, or change eku`,
-      reportedAs: 'warning',
     }));
   }
   const refused = keyTypesOf(profile).filter(
@@ -80,7 +76,7 @@ function keyUsageWarnings(profile: ProfileConfig): readonly Warning[] {
   const families = new Set(refused.map((type) => type.split(':')[0]));
   const message = `key_usage does not suit these key types: ${[...families].join(', ')}`;
   const fix = 'add "digital_signature", or list other types in allowed_key_types';
-  return [{ key: 'key_usage', message, fix, reportedAs: 'warning' }];
+  return [{ key: 'key_usage', message, fix }];
 }
 
 function timeStampingWarnings(profile: ProfileConfig): readonly Warning[] {
@@ -88,14 +84,7 @@ function timeStampingWarnings(profile: ProfileConfig): readonly Warning[] {
   if (!purposes.includes(OID.timeStamping)) return [];
   if (!isTimeStampingOnly(purposes)) {
     const message = 'OpenSSL rejects time_stamping with any other eku (RFC 3161 §2.3)';
-    return [
-      {
-        key: 'eku',
-        message,
-        fix: 'give time_stamping a profile of its own',
-        reportedAs: 'warning',
-      },
-    ];
+    return [{ key: 'eku', message, fix: 'give time_stamping a profile of its own' }];
   }
   return issuedUsages(profile)
     .filter((usage) => !isUsable(purposes, [usage]))
@@ -104,7 +93,6 @@ function timeStampingWarnings(profile: ProfileConfig): readonly Warning[] {
       key: 'key_usage',
       message: `OpenSSL rejects time_stamping with ${name}`,
       fix: `remove "${name}" from key_usage`,
-      reportedAs: 'warning',
     }));
 }
 

@@ -16,7 +16,7 @@ import { printable } from '../../../../io/printable.ts';
 import { CSR_LABEL } from '../../../ca/changes/external-parent.ts';
 import { keyHash } from '../../../ca/history/derive.ts';
 import type { CaSource } from '../authorities.ts';
-import type { Authorities } from '../issuers.ts';
+import { type Authorities, ownCertificates } from '../issuers.ts';
 
 export type SubordinateRequest = Pick<Certificate, 'subject' | 'spki'>;
 
@@ -54,9 +54,7 @@ export function requestError(
     return { error: `the subject ${flaw}`, fix: 'create a CSR with a plain common name' };
   }
   const cas = [...authorities.values()];
-  const certificates = cas.flatMap(
-    ({ history, issuer }) => history?.certificates ?? [issuer.certificate],
-  );
+  const certificates = ownCertificates(authorities);
   const key = keyHash(request);
   if ([...certificates.map(keyHash), ...upcomingKeys(authorities, source)].includes(key)) {
     return { error: "the key belongs to one of this cluster's own CAs", fix: NEW_KEY };

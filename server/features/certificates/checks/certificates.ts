@@ -5,11 +5,11 @@ import { compareText } from '../../../../core/crdt/canonical.ts';
 import { ACCOUNT, CERTIFICATE, ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, truncateList } from '../../../../io/printable.ts';
-import { type Check, check, type Finding } from '../../../health/check.ts';
+import { type Check, check } from '../../../health/check.ts';
 import { listDetails } from '../../../health/details.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
 import { type Named, shownNames } from '../queries/names.ts';
-import { MISSED_DAYS, type RenewalState } from '../queries/states.ts';
+import { MISSED_DAYS, RENEWAL_STATES, type RenewalState } from '../queries/states.ts';
 import {
   needingRenewal,
   scanUnrenewed,
@@ -51,40 +51,26 @@ export function certificateCheck(): Check {
       // Unlike the finding, the gauge includes the certificates that need no renewal.
       const gauge = found.filter(({ renewal }) => renewal === 'overdue').length;
       metrics.set('akamu_certificates_renewal_overdue', gauge);
-      const overdue = needingRenewal(found, 'overdue');
-      const missed = needingRenewal(found, 'missed');
-      return [
-        ...(overdue.length > 0 ? [overdueFinding(overdue, nowMs)] : []),
-        ...(missed.length > 0 ? [expiredFinding(missed, nowMs)] : []),
-      ];
+      return RENEWAL_STATES.flatMap((state) => {
+        const due = needingRenewal(found, state);
+        if (due.length === 0) return [];
+        return { ...headline(state, due.length), ...describe(due, state, nowMs) };
+      });
     },
   });
 }
 
-function overdueFinding(
-  found: readonly Unrenewed[],
-  nowMs: number,
-): Finding<'certificates-overdue'> {
-  return {
-    code: 'certificates-overdue',
-    alertId: 'certificates',
-    message:
-      found.length === 1
-        ? '1 certificate expires soon and has not been renewed'
-        : `${found.length} certificates expire soon and have not been renewed`,
-    ...describe(found, 'overdue', nowMs),
-  };
-}
-
-function expiredFinding(
-  found: readonly Unrenewed[],
-  nowMs: number,
-): Finding<'certificates-expired'> {
-  return {
-    code: 'certificates-expired',
-    message: `${pluralize(found.length, 'certificate')} expired unrenewed in the last ${MISSED_DAYS} days`,
-    ...describe(found, 'missed', nowMs),
-  };
+function headline(state: RenewalState, count: number) {
+  if (state === 'missed') {
+    const message = `${pluralize(count, 'certificate')} expired unrenewed in the last ${MISSED_DAYS} days`;
+    return { code: 'certificates-expired', message } as const;
+  }
+  const subject =
+    count === 1
+      ? '1 certificate expires soon and has'
+      : `${count} certificates expire soon and have`;
+  const message = `${subject} not been renewed`;
+  return { code: 'certificates-overdue', alertId: 'certificates', message } as const;
 }
 
 function describe(found: readonly Unrenewed[], state: RenewalState, nowMs: number) {

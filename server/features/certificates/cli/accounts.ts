@@ -26,6 +26,7 @@ import { ACCOUNT_QUERY, EAB_KEY_BODY, ORDER_QUERY } from '../api/parameters.ts';
 import { accessLines, enrollmentText } from '../enrollment-text.ts';
 import type { AccountItem } from '../queries/accounts.ts';
 import type { BindingItem } from '../queries/eab-keys.ts';
+import { contactText } from '../queries/requesters.ts';
 import { checkNameOptions } from './filters.ts';
 
 const ORDER_TITLES = ['ID', 'CREATED', 'STATE', 'NAMES'];
@@ -44,7 +45,7 @@ export async function listAccounts(values: OptionValues, context: Context): Prom
 function holderText({ contact, enrollment, workload, person, binding }: AccountItem): string {
   const credential = workload ? `token of ${workload.subject}` : `EAB key ${binding ?? 'unknown'}`;
   const kind = person ? `(person, ${person.profile})` : enrollment && `(EST, ${credential})`;
-  const name = contact.map(plainContact).join(', ') || person?.subject;
+  const name = contactText(contact) || person?.subject;
   return [name, kind].filter(Boolean).join(' ');
 }
 
@@ -101,19 +102,14 @@ function isCounted({ account, accounts }: Pick<BindingItem, 'account' | 'account
 
 export async function showAccount(values: OptionValues, context: Context): Promise<void> {
   const server = await findServer(values, context);
-  const id = textOption(values, 'ID')!;
-  const response = await callRoute(
-    server,
-    'GET /admin/accounts/{account}',
-    { account: id },
-    'thumbprint',
-  );
+  const input = { account: textOption(values, 'ID')! };
+  const response = await callRoute(server, 'GET /admin/accounts/{account}', input, 'thumbprint');
   show(values, context, response, (account) => {
     const token = account.workload ?? account.person;
     return formatDetails([
       ['account', account.id],
       ['state', account.state],
-      ['contact', account.contact.map(plainContact).join(', ')],
+      ['contact', contactText(account.contact)],
       ['created', `${formatMinute(account.createdMs)} UTC`],
       ['enrolled', enrollmentText(account.enrollment)],
       ['token subject', token?.subject ?? null],
@@ -131,13 +127,8 @@ export async function showAccount(values: OptionValues, context: Context): Promi
 
 export async function showOrder(values: OptionValues, context: Context): Promise<void> {
   const server = await findServer(values, context);
-  const id = textOption(values, 'ID')!;
-  const response = await callRoute(
-    server,
-    'GET /admin/orders/{order}',
-    { order: id },
-    'authorizations',
-  );
+  const input = { order: textOption(values, 'ID')! };
+  const response = await callRoute(server, 'GET /admin/orders/{order}', input, 'authorizations');
   show(values, context, response, (order) => {
     const { failure, profile = null } = order;
     return formatDetails([
@@ -183,10 +174,6 @@ export async function createKey(values: OptionValues, context: Context): Promise
     `This key can register ${usableBy}, on any node.\nSave the HMAC key now: it will not be ` +
       'shown again.\n',
   );
-}
-
-function plainContact(contact: string): string {
-  return contact.replace(/^mailto:/, '');
 }
 
 /** Deactivates an account (RFC 8555 §7.3.6). */

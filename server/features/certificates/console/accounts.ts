@@ -1,8 +1,8 @@
 // The ACME account list and detail pages. Invariant: client-supplied contacts are escaped.
 
 import type { Page } from '../../../api/find.ts';
-import { type Choice, copyable, filterForm, renderDialog } from '../../../console/controls.ts';
-import { badge, capitalized, dateTime, day, mono, number } from '../../../console/format.ts';
+import { copyable, filterForm, renderDialog } from '../../../console/controls.ts';
+import { badge, dateTime, day, mono, number } from '../../../console/format.ts';
 import { heading, may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
@@ -11,6 +11,7 @@ import type { AccountDetails, AccountItem } from '../queries/accounts.ts';
 import { accountsIn } from '../queries/devices.ts';
 import { contactText } from '../queries/requesters.ts';
 import { ACCOUNT_STATES } from '../queries/states.ts';
+import { anyOf } from './certificates.ts';
 import { clientRows, eabKeyRow } from './requester.ts';
 import { renderAccess } from './same-holder.ts';
 import { holderDialog } from './selection-dialogs.ts';
@@ -22,16 +23,13 @@ const COLUMNS: readonly Column[] = [
   'Account ID',
   'Created',
 ];
-const STATES: readonly Choice[] = [
-  ['', 'Any'],
-  ...ACCOUNT_STATES.map((state) => [state, capitalized(state)] as const),
-];
+
 const FILTERS = {
   contact: { title: 'Contact or token subject', example: 'ops@example.com' },
   address: { title: 'Client address', example: '10.0.0.7' },
   userAgent: { title: 'User agent', example: 'certbot' },
   eabKey: { title: 'EAB key' },
-  state: { title: 'Status', choices: STATES },
+  state: { title: 'Status', choices: anyOf(ACCOUNT_STATES) },
 };
 
 export function accountsPage(found: Page<AccountItem>, viewer: Viewer): Html {

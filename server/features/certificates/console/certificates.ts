@@ -155,7 +155,7 @@ function exportLink(query: URLSearchParams): Html {
   return html`<a class="button" href="/admin/certs?${search.toString()}">Export CSV</a>`;
 }
 
-function anyOf(states: readonly string[]): readonly Choice[] {
+export function anyOf(states: readonly string[]): readonly Choice[] {
   return [['', 'Any'], ...states.map((state) => [state, capitalized(state)] as const)];
 }
 

@@ -85,18 +85,12 @@ export function findCertificates(
   search: CertificateSearch,
   nowMs: number,
 ): Promise<Page<CertificateItem>> {
-  return skipEmptyPages(search.after, (after) => findPage(reader, { ...search, after }, nowMs));
-}
-
-async function findPage(
-  reader: Reader,
-  search: CertificateSearch,
-  nowMs: number,
-): Promise<Page<CertificateItem>> {
   const { limit } = search;
-  const positions = await findPositions(reader, search, nowMs);
-  const items = await itemsAt(reader, positions.slice(0, limit), search, nowMs);
-  return pageOf(positions, limit, positions.length > limit, ({ id }) => items.get(id));
+  return skipEmptyPages(search.after, async (after) => {
+    const positions = await findPositions(reader, { ...search, after }, nowMs);
+    const items = await itemsAt(reader, positions.slice(0, limit), search, nowMs);
+    return pageOf(positions, limit, positions.length > limit, ({ id }) => items.get(id));
+  });
 }
 
 /** The certificates at these places that pass the remaining filters, by serial number. */
@@ -165,7 +159,9 @@ export async function findPositions(
 /** Applies the filters that the search index cannot answer. */
 export function matchesFilters(record: StoredRecord, search: CertificateSearch): boolean {
   const { ca, formerIds = [], userAgent, recall, issuedAfterMs, issuedBeforeMs } = search;
-  if (!matchesExactName(record, search)) return false;
+  const { exactName, nearMisses = false } = search;
+  if (exactName !== undefined && (matchedName(record, exactName) !== undefined) === nearMisses)
+    return false;
   if (!matchesClient(clientDetails(record), { userAgent })) return false;
   // The index may still have a certificate under the recall that it was moved from.
   if (recall !== undefined && CERTIFICATE.read(record, 'recall')?.id !== recall) return false;
@@ -175,15 +171,6 @@ export function matchesFilters(record: StoredRecord, search: CertificateSearch):
   const ids = ca === undefined ? undefined : [ca, ...formerIds];
   if (!ids?.includes(own) && !isWithin(ids, own)) return false;
   return issuedMs >= (issuedAfterMs ?? 0) && issuedMs < (issuedBeforeMs ?? Infinity);
-}
-
-function matchesExactName(
-  record: StoredRecord,
-  { exactName, nearMisses }: CertificateSearch,
-): boolean {
-  if (exactName === undefined) return true;
-  const isMatch = matchedName(record, exactName) !== undefined;
-  return nearMisses ? !isMatch : isMatch;
 }
 
 /**

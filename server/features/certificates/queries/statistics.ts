@@ -72,8 +72,7 @@ export class StatisticsService {
 
   /** On a large database, returns the cached figures while new ones are being computed. */
   async get<T>(count: Count<T>, minAgeMs: number = MIN_AGE_MS): Promise<T> {
-    const entry = (this.#cache.get(count) ?? { doneMs: 0, dueMs: 0 }) as CacheEntry<T>;
-    this.#cache.set(count, entry);
+    const entry = this.#cache.getOrInsert(count, { doneMs: 0, dueMs: 0 }) as CacheEntry<T>;
     const nowMs = this.#nowMs();
     if (nowMs >= entry.dueMs || nowMs < entry.doneMs)
       entry.counting ??= this.#refresh(entry, count, minAgeMs);

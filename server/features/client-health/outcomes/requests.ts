@@ -30,8 +30,7 @@ export class RequestOutcomes {
     if (status < 500) return;
     // Otherwise reads that succeed would hide writes that all fail outside their handlers.
     const name = route === NO_ROUTE ? (routeName(target) ?? NO_ROUTE) : route;
-    const tally = this.#routes.get(name) ?? new ClientTally();
-    this.#routes.set(name, tally);
+    const tally = this.#routes.getOrInsertComputed(name, () => new ClientTally());
     tally.fail(client().id, {
       atMs,
       cause: error.text,

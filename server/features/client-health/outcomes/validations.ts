@@ -39,8 +39,7 @@ export class ValidationOutcomes {
   note({ account, type, atMs, peer }: Validation, failure?: ClientFailure): void {
     for (const tallies of [peer === undefined ? this.#own : this.#talliesOf(peer), this.#cluster]) {
       for (const key of [type, ALL_TYPES]) {
-        const tally = tallies.get(key) ?? new ClientTally();
-        tallies.set(key, tally);
+        const tally = tallies.getOrInsertComputed(key, () => new ClientTally());
         // A host with a wrong setup retries far more often than a working one renews.
         if (failure) tally.failOnce(account, failure);
         else tally.pass(account, atMs);

@@ -12,8 +12,7 @@ export const CACHE_MS = 10_000;
 const PROVIDERS = new WeakMap<LoginConfig, Provider>();
 
 export function providerOf(section: LoginConfig): Provider {
-  if (!PROVIDERS.has(section)) PROVIDERS.set(section, new Provider(section));
-  return PROVIDERS.get(section)!;
+  return PROVIDERS.getOrInsertComputed(section, () => new Provider(section));
 }
 
 class Provider {

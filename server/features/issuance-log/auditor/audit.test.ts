@@ -58,7 +58,7 @@ async function catchLogError(reading: Promise<AuditState>): Promise<[LogErrorKin
   try {
     await reading;
   } catch (error) {
-    if (error instanceof LogError) return [error.kind, error.what];
+    if (error instanceof LogError) return [error.kind, error.problem];
     throw error;
   }
   return assert.unreachable('no fault was found') as never;

@@ -20,15 +20,14 @@ export type LogErrorKind = keyof typeof LOG_ERRORS;
 export class LogError extends OperatorError {
   override readonly name = 'LogError';
   readonly kind: LogErrorKind;
-  /** The finding, as a sentence without its period. */
-  readonly what: string;
+
   /** A valid checkpoint that contradicts another. */
   readonly evidence: string | undefined;
 
   constructor(kind: LogErrorKind, what: string, evidence?: string) {
     super({ problem: what, fix: LOG_ERRORS[kind] });
     this.kind = kind;
-    this.what = what;
+
     this.evidence = evidence;
   }
 }

@@ -8,7 +8,7 @@ import { logIdOf, trustAnchorName } from '../../../../core/features/issuance-log
 import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
 import { withContext, withSuffix } from '../../../../core/lib/explanation.ts';
 import { replaceFiles } from '../../../../io/files/replace.ts';
-import { OperatorError } from '../../../../io/operator-error.ts';
+import { OperatorError, unlessThrown } from '../../../../io/operator-error.ts';
 import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { isCaCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { attempt, explainReading } from '../../../../io/pki/x509/refusal.ts';
@@ -59,11 +59,18 @@ const USUAL = 'log-anchor.pem';
 
 export async function verifyLog(values: OptionValues, context: Context): Promise<void> {
   const config = values.has('config') ? await findServer(values, context) : undefined;
-  const anchor = anchorFile(values, context);
+  const anchor = textOption(values, 'anchor') ?? operatorPath(context, USUAL);
   const authority = readAnchor(anchor);
   const file = `${anchor}.seen`;
   const seen = readAuditState(file);
-  if (seen) requireSameLog(file, () => signedCheckpoint(authority, seen.note));
+  // The state file may belong to an anchor that has since been replaced.
+  if (seen && !unlessThrown(LogError, () => signedCheckpoint(authority, seen.note))) {
+    const problem = `${file} belongs to a log that this anchor did not sign`;
+    throw new OperatorError({
+      problem,
+      fix: 'if you replaced the anchor on purpose, move this file away',
+    });
+  }
   const source = openSource(textOption(values, 'LOG')!);
   const certificate = textOption(values, 'certificate');
   try {
@@ -84,19 +91,6 @@ export async function verifyLog(values: OptionValues, context: Context): Promise
     throw withEvidence(error, `${anchor}.contradiction`);
   } finally {
     source.close();
-  }
-}
-
-/** The state file may belong to an anchor that has since been replaced. */
-function requireSameLog(file: string, check: () => unknown): void {
-  try {
-    check();
-  } catch {
-    const fix = 'if you replaced the anchor on purpose, move this file away';
-    throw new OperatorError({
-      problem: `${file} belongs to a log that this anchor did not sign`,
-      fix,
-    });
   }
 }
 
@@ -228,10 +222,6 @@ function withEvidence(error: unknown, file: string): unknown {
   if (!(error instanceof LogError) || error.evidence === undefined) return error;
   replaceFiles({ path: file, content: error.evidence, mayTakeOver: true });
   return new OperatorError(withSuffix(error, `; the conflicting checkpoint was saved to ${file}`));
-}
-
-function anchorFile(values: OptionValues, context: Context): string {
-  return textOption(values, 'anchor') ?? operatorPath(context, USUAL);
 }
 
 /** The anchor never comes from the log itself. Throws an OperatorError that says how to get one. */

@@ -42,8 +42,8 @@ export class CoverageReport {
   estimate(certificates: readonly Planned[]): void {
     const byIssuer = new Map<string, IssuerEvidence>();
     for (const { ca, ...certificate } of certificates) {
-      if (!byIssuer.has(ca)) byIssuer.set(ca, this.#evidenceOf(ca));
-      addCoverage(this.#summary.coverage, { ca, ...byIssuer.get(ca)!.coverageOf(certificate) });
+      const evidence = byIssuer.getOrInsertComputed(ca, () => this.#evidenceOf(ca));
+      addCoverage(this.#summary.coverage, { ca, ...evidence.coverageOf(certificate) });
     }
     this.#warn();
   }

@@ -30,13 +30,6 @@ export function knownIssuers(authorities: Authorities): readonly ImportIssuer[] 
   });
 }
 
-/** The certificates of these CAs themselves, with their parents and cross-certificates. */
-export function ownCertificates(authorities: Authorities): readonly Certificate[] {
-  return [...authorities.values()].flatMap(({ issuer, history }) => {
-    return history?.certificates ?? [issuer.certificate];
-  });
-}
-
 /** The configured CA for each ID under which certificates and revocations may be stored. */
 export function casByIssuer(authorities: Authorities): ReadonlyMap<string, string> {
   const issuers = knownIssuers(authorities);

@@ -14,9 +14,9 @@ import { type Certificate, parseCertificate } from '../../../../io/pki/x509/cert
 import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
-import type { Authorities } from '../../ca/issuers.ts';
+import { type Authorities, ownCertificates } from '../../ca/issuers.ts';
 import { type IndexLine, mismatch, parseIndexLine, readableSubject } from './index-file.ts';
-import { casByIssuer, type ImportIssuer, knownIssuers, ownCertificates } from './issuers.ts';
+import { casByIssuer, type ImportIssuer, knownIssuers } from './issuers.ts';
 import { orInvalid, requireStorable, type Unchanged } from './verify.ts';
 
 /** The stored certificate with a line's serial number: its issuer, and how it differs from the line. */

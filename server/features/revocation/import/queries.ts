@@ -110,10 +110,8 @@ export async function findUncovered(
     for (const record of page.records) {
       const coverage = coverageOf(record, evidence);
       if (coverage?.gap === undefined) continue;
-      const key = JSON.stringify(coverage);
-      const group = groups.get(key) ?? { coverage, expiriesMs: [] };
+      const group = groups.getOrInsert(JSON.stringify(coverage), { coverage, expiriesMs: [] });
       group.expiriesMs.push(certificateSpec(record).notAfterMs);
-      groups.set(key, group);
     }
     after = page.next;
   } while (after !== undefined);
@@ -162,15 +160,9 @@ async function evidenceByIssuer(reader: Reader, authorities: Authorities) {
 export async function findRevokedSerials(
   reader: Reader,
   authorities: Authorities,
-  { after, limit }: Paging,
+  paging: Paging,
 ): Promise<Page<RevokedSerial>> {
-  const values = [after?.id ?? '', limit];
-  const records = await recordsWhere(
-    reader,
-    REVOKED_SERIAL.name,
-    'id > ? ORDER BY id LIMIT ?',
-    values,
-  );
+  const { items: records, next } = await pageById(reader, REVOKED_SERIAL.name, paging);
   const serials = records.map(({ id }) => id);
   const certificates = await loadRecords(reader, CERTIFICATE.name, serials);
   const known = knownIssuers(authorities);
@@ -187,8 +179,16 @@ export async function findRevokedSerials(
       return { serial: record.id, ca: id, issuerKey: key, revokedMs, reason: reasonName(reason)! };
     });
   });
-  const next = records.length === limit ? formatCursor({ atMs: 0, id: serials.at(-1)! }) : null;
   return { items, next };
+}
+
+export async function pageById(reader: Reader, kind: string, { after, limit }: Paging) {
+  const items = await recordsWhere(reader, kind, 'id > ? ORDER BY id LIMIT ?', [
+    after?.id ?? '',
+    limit,
+  ]);
+  const last = items[limit - 1];
+  return { items, next: last ? formatCursor({ atMs: 0, id: last.id }) : null };
 }
 
 /** Changes when a certificate is imported, revoked or deleted, but not for those that Akamu issues. */

@@ -14,14 +14,7 @@ import {
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printable } from '../../../../io/printable.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import {
-  formatCursor,
-  loadRecords,
-  type Page,
-  type Position,
-  parseCursor,
-  recordsWhere,
-} from '../../../api/find.ts';
+import { loadRecords, type Page, type Position, parseCursor } from '../../../api/find.ts';
 import type { Paging } from '../../../api/search.ts';
 import { type Check, check } from '../../../health/check.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
@@ -30,7 +23,7 @@ import { findName } from '../../certificates/queries/exact-name.ts';
 import { lineProblem } from './contract.ts';
 import { subjectNames } from './index-file.ts';
 import { casByIssuer } from './issuers.ts';
-import type { ImportChecksum } from './queries.ts';
+import { type ImportChecksum, pageById } from './queries.ts';
 import type { IndexLineItem } from './schemas.ts';
 
 const SCAN_PAGE = 1000;
@@ -67,11 +60,10 @@ export function indexCheck(imports: ImportChecksum): Check {
 export async function findUnappliedLines(
   reader: Reader,
   authorities: Authorities,
-  { after, limit, exactName }: Paging & { readonly exactName?: string | undefined },
+  { exactName, ...paging }: Paging & { readonly exactName?: string | undefined },
   nowMs: number,
 ): Promise<Page<IndexLineItem>> {
-  const values = [after?.id ?? '', limit];
-  const records = await recordsWhere(reader, INDEX_LINE.name, 'id > ? ORDER BY id LIMIT ?', values);
+  const { items: records, next } = await pageById(reader, INDEX_LINE.name, paging);
   const candidates = records.filter((record) => {
     const { subject, notAfterMs } = INDEX_LINE.read(record, 'line');
     if (notAfterMs <= nowMs) return false;
@@ -99,7 +91,7 @@ export async function findUnappliedLines(
       { id: record.id, serial, ca, subject, notAfterMs, status: statusOf(line), certificate },
     ];
   });
-  const next = records.length === limit ? formatCursor({ atMs: 0, id: records.at(-1)!.id }) : null;
+
   return { items, next };
 }
 

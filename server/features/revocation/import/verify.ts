@@ -31,10 +31,10 @@ import { commonNamesOf } from '../../../../io/pki/x509/name.ts';
 import { attempt, refuse, unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import { quote } from '../../../../io/printable.ts';
-import type { Authorities } from '../../ca/issuers.ts';
+import { type Authorities, ownCertificates } from '../../ca/issuers.ts';
 import { MAX_CERTIFICATE_BYTES, MAX_NAMES, type SkipReason } from './contract.ts';
 import { crlFacts, isFromAkamu, wasIssuedByAkamu } from './facts.ts';
-import { type ImportIssuer, knownIssuers, ownCertificates } from './issuers.ts';
+import { type ImportIssuer, knownIssuers } from './issuers.ts';
 
 /** Something that needs no item, usually because it is skipped. */
 export interface Unchanged {

@@ -7,6 +7,7 @@ import { VOUCH_PAGE } from '../../../../core/features/revocation/index-lines.ts'
 import { shortSerial } from '../../../../core/lib/serial.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, printableData } from '../../../../io/printable.ts';
+import { chunks } from '../../../api/find.ts';
 import { type AdminServer, callRoute, requireAllowed } from '../../../cli/admin-client.ts';
 import {
   type Context,
@@ -15,7 +16,7 @@ import {
   type OptionValues,
   textOption,
 } from '../../../cli/command.ts';
-import { fetchPages, table } from '../../../cli/search-results.ts';
+import { fetchFound, fetchPages, table } from '../../../cli/search-results.ts';
 import { confirm, findServer, note, report } from '../../../cli/server-command.ts';
 import { isIssuedBy } from '../../certificates/api/parameters.ts';
 import { checkFilters } from '../../certificates/cli/filters.ts';
@@ -23,76 +24,61 @@ import { lineProblem } from './contract.ts';
 import type { CoverageItem, IndexLineItem } from './schemas.ts';
 
 export async function vouchForImports(values: OptionValues, context: Context): Promise<ExitCode> {
-  if (values.has('index-lines')) return vouchForLines(values, context);
   const dryRun = values.has('dry-run');
+  const isForLines = values.has('index-lines');
+  const ca = textOption(values, 'ca');
   const server = await findServer(values, context);
-  if (!dryRun) await requireAllowed(server, 'POST', '/admin/import/vouch');
-  const certificates = await fetchUncovered(server, textOption(values, 'ca'));
-  const count = pluralize(certificates.length, 'certificate');
+  const path = isForLines ? '/admin/import/lines/vouch' : '/admin/import/vouch';
+  if (!dryRun) await requireAllowed(server, 'POST', path);
+  await checkFilters(server, { ca });
+  const review = await (isForLines ? reviewLines : reviewCertificates)(server, ca);
+  const { noun, items, question } = review;
+  const count = pluralize(items.length, noun);
   const finish = (text: string): ExitCode => {
-    report(values, context, { dryRun, certificates }, () => text);
+    report(values, context, { dryRun, [`${noun}s`]: items }, () => text);
     return EXIT.ok;
   };
-  if (certificates.length === 0) return finish('no imported certificate needs vouching for');
-  (values.has('json') ? context.stderr : context.print)(listText(certificates));
+  if (items.length === 0) return finish(`no ${review.description} needs vouching for`);
+  (values.has('json') ? context.stderr : context.print)(review.list);
+  if ('hint' in review) note(context, review.hint);
   if (dryRun) return finish(`would vouch for ${count}`);
-  const question = `Vouch that the old CA has not revoked ${count}? Type yes to confirm: `;
-  if (!(await confirm(values, context, question, 'nothing was vouched for'))) return EXIT.failure;
-  const groups = Map.groupBy(
-    certificates,
-    ({ ca, importedAt }) => `${ca} ${timestampNode(importedAt)}`,
-  );
-  for (const group of groups.values()) {
-    const { serial } = group.reduce((a, b) => (a.importedAt < b.importedAt ? b : a));
-    await callRoute(server, 'POST /admin/import/vouch', { serial }, 'changed');
-  }
+  const prompt = `${question} Type yes to confirm: `;
+  if (!(await confirm(values, context, prompt, 'nothing was vouched for'))) return EXIT.failure;
+  await review.vouch();
   return finish(`vouched for ${count}`);
 }
 
-async function vouchForLines(values: OptionValues, context: Context): Promise<ExitCode> {
-  const dryRun = values.has('dry-run');
-  const server = await findServer(values, context);
-  if (!dryRun) await requireAllowed(server, 'POST', '/admin/import/lines/vouch');
-  const lines = await fetchLines(server, textOption(values, 'ca'));
-  const count = pluralize(lines.length, 'line');
-  const finish = (text: string): ExitCode => {
-    report(values, context, { dryRun, lines }, () => text);
-    return EXIT.ok;
+async function reviewCertificates(server: AdminServer, ca: string | undefined) {
+  const items: CoverageItem[] = [];
+  for await (const page of fetchPages(server, 'GET /admin/import/coverage', {})) {
+    items.push(...page.items.filter((item) => item.gap !== undefined && isIssuedBy(ca, item.ca)));
+  }
+  const vouch = async () => {
+    const groups = Map.groupBy(items, (item) => `${item.ca} ${timestampNode(item.importedAt)}`);
+    for (const group of groups.values()) {
+      const { serial } = group.reduce((a, b) => (a.importedAt < b.importedAt ? b : a));
+      await callRoute(server, 'POST /admin/import/vouch', { serial }, 'changed');
+    }
   };
-  if (lines.length === 0) return finish('no line of index.txt needs vouching for');
-  (values.has('json') ? context.stderr : context.print)(linesText(lines));
-  const [only, ...others] = new Set(lines.map(({ ca }) => ca));
-  const ca = only && others.length === 0 ? only : 'CA';
-  note(context, `to revoke one, run: akamu revoke SERIAL --without-certificate --ca ${ca}`);
-  if (dryRun) return finish(`would vouch for ${count}`);
-  const question = `Let ${pluralize(lines.length, 'certificate')} stay valid? Type yes to confirm: `;
-  if (!(await confirm(values, context, question, 'nothing was vouched for'))) return EXIT.failure;
-  for (let at = 0; at < lines.length; at += VOUCH_PAGE) {
-    const ids = lines.slice(at, at + VOUCH_PAGE).map(({ id }) => id);
-    await callRoute(server, 'POST /admin/import/lines/vouch', { ids }, 'changed');
-  }
-  return finish(`vouched for ${count}`);
+  const question = `Vouch that the old CA has not revoked ${pluralize(items.length, 'certificate')}?`;
+  const list = listText(items);
+  return { noun: 'certificate', description: 'imported certificate', items, list, question, vouch };
 }
 
-async function fetchLines(server: AdminServer, ca: string | undefined) {
-  await checkFilters(server, { ca });
-  const lines: IndexLineItem[] = [];
-  for await (const { items } of fetchPages(server, 'GET /admin/import/lines', {})) {
-    lines.push(...items.filter((item) => ca === undefined || item.ca === ca));
-  }
-  return lines;
-}
-
-async function fetchUncovered(
-  server: AdminServer,
-  ca: string | undefined,
-): Promise<readonly CoverageItem[]> {
-  await checkFilters(server, { ca });
-  const uncovered: CoverageItem[] = [];
-  for await (const { items } of fetchPages(server, 'GET /admin/import/coverage', {})) {
-    uncovered.push(...items.filter((item) => item.gap !== undefined && isIssuedBy(ca, item.ca)));
-  }
-  return uncovered;
+async function reviewLines(server: AdminServer, ca: string | undefined) {
+  const all = await fetchFound(server, 'GET /admin/import/lines', {}, Infinity);
+  const items = all.items.filter((item) => ca === undefined || item.ca === ca);
+  const vouch = async () => {
+    for (const part of chunks(items, VOUCH_PAGE)) {
+      const ids = part.map(({ id }) => id);
+      await callRoute(server, 'POST /admin/import/lines/vouch', { ids }, 'changed');
+    }
+  };
+  const [only, ...others] = new Set(items.map((item) => item.ca));
+  const hint = `to revoke one, run: akamu revoke SERIAL --without-certificate --ca ${only && others.length === 0 ? only : 'CA'}`;
+  const question = `Let ${pluralize(items.length, 'certificate')} stay valid?`;
+  const list = linesText(items);
+  return { noun: 'line', description: 'line of index.txt', items, list, hint, question, vouch };
 }
 
 function listText(certificates: readonly CoverageItem[]): string {
