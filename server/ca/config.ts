@@ -7,9 +7,19 @@ import type { KeyAccess } from '../../io/pki/signer/password.ts';
 import { keyFolder } from '../../io/pki/signer/token-uri.ts';
 import type { CaKeyType } from '../../io/pki/x509/keys.ts';
 import type { NameParts } from '../../io/pki/x509/name.ts';
+import type { Addresses } from './leaves/leaf-policy.ts';
+
+/** An absent URL is left out of certificates. */
+export interface CaAddresses extends Addresses {
+  /** The root's CRL and certificate. */
+  readonly rootCrlUrl?: string;
+  readonly rootUrl?: string;
+  /** For a successor: its parent's certificate. */
+  readonly parentUrl?: string;
+}
 
 /** One `[[ca]]` entry, with the name and the URLs that follow from the rest of the config file. */
-export interface AuthorityConfig extends KeyAccess, NameParts {
+export interface AuthorityConfig extends KeyAccess, NameParts, CaAddresses {
   readonly id: string;
   /** Set by the loader, if `id` was edited. */
   readonly formerIds?: readonly string[];
@@ -31,20 +41,8 @@ export interface AuthorityConfig extends KeyAccess, NameParts {
   readonly commonName: string;
   /** For a new CA: the only domains and networks that it may certify. */
   readonly nameConstraints?: readonly string[];
-  readonly crlUrl?: string;
-  readonly ocspUrl?: string;
-  /** Where clients can fetch the issuing certificate. */
-  readonly issuerUrl?: string;
-  /** Where clients can fetch the root's CRL and certificate. */
-  readonly rootCrlUrl?: string;
-  readonly rootUrl?: string;
   /** The URLs of a successor CA (history/key-history.ts), by its id. */
-  readonly successorAddresses?: (id: string) => Pick<
-    AuthorityConfig,
-    'crlUrl' | 'issuerUrl' | 'rootCrlUrl'
-  > & {
-    readonly parentUrl?: string;
-  };
+  readonly successorAddresses?: (id: string) => CaAddresses;
 }
 
 export interface CaPaths extends KeyAccess {

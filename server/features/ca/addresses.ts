@@ -7,19 +7,10 @@ import { caUrl } from '../../../core/features/ca/paths.ts';
 import { type Identifier, readDnsName, readIpAddress } from '../../../core/lib/names/identifier.ts';
 import { parseListenAddress } from '../../../io/address.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
+import type { CaAddresses } from '../../ca/config.ts';
 import type { Config } from '../../config/config.ts';
 import { servesTls } from '../../config/node/client-listeners.ts';
 import type { CaConfig } from './settings/cas.ts';
-
-/** An absent URL is left out of certificates. */
-export interface CaAddresses {
-  /** The issuing CA's CRL and certificate. */
-  readonly crlUrl?: string;
-  readonly issuerUrl?: string;
-  /** The root's CRL and certificate. */
-  readonly rootCrlUrl?: string;
-  readonly rootUrl?: string;
-}
 
 /** The URLs for a CA's certificates. `crl_url` takes precedence over `ca_listen_addr`. */
 export function caAddresses(config: Config, { id, crlUrl }: CaConfig): CaAddresses {
@@ -34,11 +25,7 @@ export function caAddresses(config: Config, { id, crlUrl }: CaConfig): CaAddress
 }
 
 /** The URLs for a successor of that CA (after a re-key). Only Akamu serves them. */
-export function successorAddresses(
-  config: Config,
-  { crlUrl }: CaConfig,
-  id: string,
-): Pick<CaAddresses, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'> & { readonly parentUrl?: string } {
+export function successorAddresses(config: Config, { crlUrl }: CaConfig, id: string): CaAddresses {
   const base = baseOf(crlUrl) ?? listenerOf(config);
   if (base === undefined) return {};
   return {

@@ -22,21 +22,13 @@ interface Change {
   readonly withdrawals: readonly string[];
 }
 
-interface Forecast {
-  readonly after: Authorities;
-  /** The CAs that would be left without a key that can issue. */
-  readonly stoppedCas: readonly string[];
-  /** The withdrawals of something that the CA's own root has certified. */
-  readonly certified: readonly string[];
-}
-
 export function forecast(
   config: Config,
   before: Authorities,
   source: CaSource,
   change: Change,
   nowMs: number,
-): Forecast {
+) {
   const changed = withChange(source, change, nowMs);
   const after = new Map(
     config.ca.map(({ id }) => [id, rebuildAuthority(config, before, id, changed)]),
@@ -55,7 +47,9 @@ export function forecast(
   });
   return {
     after,
+    /** The CAs that would be left without a key that can issue. */
     stoppedCas: stopped.map(({ id }) => id),
+    /** The withdrawals of something that the CA's own root has certified. */
     certified: change.withdrawals.filter((id) => certified.includes(id)),
   };
 }

@@ -38,18 +38,7 @@ export interface FileOwner {
   readonly role: FileRole | 'added' | 'unknown';
 }
 
-/** What one node remembers of its CAs. The maps are by the CA's ID. */
-export interface CaMetadata {
-  /** The key identifiers in the CA's chain, which tie the database to the CA. */
-  readonly keyIds: ReadonlyMap<string, readonly string[]>;
-  /** The certificates that the node has started with, in PEM. */
-  readonly certificates: ReadonlyMap<string, readonly string[]>;
-  /** The roots that the node has served for any CA, in PEM. */
-  readonly roots: readonly string[];
-  readonly idsWithKeyCopy: readonly string[];
-  /** The copy of the CA's first key. It is parsed on use, so a damaged one affects no other entry. */
-  keyCopy(id: string): KeyCopy | undefined;
-}
+export type CaMetadata = ReturnType<typeof decodeMetadata>;
 
 type Entry = readonly [name: string, value: string];
 
@@ -63,7 +52,8 @@ export function decodeOwner(ca: string): FileOwner {
   return { id, role: FILE_ROLES.find((role) => ca === pseudoId(id, role)) ?? 'unknown' };
 }
 
-export function decodeMetadata(metadata: ReadonlyMap<string, string>): CaMetadata {
+/** What one node remembers of its CAs. The maps are by the CA's ID. */
+export function decodeMetadata(metadata: ReadonlyMap<string, string>) {
   const under = (prefix: string): readonly Entry[] =>
     [...metadata]
       .filter(([name]) => name.startsWith(prefix))
@@ -75,11 +65,15 @@ export function decodeMetadata(metadata: ReadonlyMap<string, string>): CaMetadat
   }
   const copies = new Map(under(PREFIX.keyCopy));
   return {
+    /** The key identifiers in the CA's chain, which tie the database to the CA. */
     keyIds: new Map(under(PREFIX.keyIds).map(([id, text]) => [id, text.split(' ')])),
+    /** The certificates that the node has started with, in PEM. */
     certificates,
+    /** The roots that the node has served for any CA, in PEM. */
     roots: under(PREFIX.root).map(([, pem]) => pem),
     idsWithKeyCopy: [...copies.keys()],
-    keyCopy(id) {
+    /** The copy of the CA's first key. It is parsed on use, so a damaged one affects no other entry. */
+    keyCopy(id: string): KeyCopy | undefined {
       const text = copies.get(id);
       return text === undefined ? undefined : JSON.parse(text);
     },

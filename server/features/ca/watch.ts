@@ -15,7 +15,6 @@ import { MAX_PARENT_CRL_BYTES } from '../../ca/history/crl-files.ts';
 import type { Config } from '../../config/config.ts';
 import type { OperatorSide, OperatorView } from '../../node/engine.ts';
 import { type CaSource, rebuildAuthorities, rebuildAuthority } from './authorities.ts';
-import type { Authorities } from './issuers.ts';
 import { type StoredCas, StoredCasCache } from './stored.ts';
 
 declare module '../../api/route.ts' {
@@ -249,10 +248,7 @@ function isSame(a: CaSource, b: CaSource): boolean {
 export function measureCas({
   authorities,
   metrics,
-}: {
-  authorities: Authorities;
-  metrics: Metrics;
-}): void {
+}: Pick<Watched, 'authorities' | 'metrics'>): void {
   const crlLengths = [...authorities.values()].map((ca) => {
     const { rootList } = ca.successors.at(-1) ?? ca;
     return rootList?.der.length ?? 0;

@@ -57,16 +57,6 @@ const HOLDERS = {
     OR fields LIKE '%"type":"hardware-module"%'`,
 };
 
-/** Holders with the same kind of refusal, CA and profile. Their reasons may differ in a name. */
-interface StrandedGroup {
-  readonly id: string;
-  readonly first: Stranded;
-  readonly members: readonly Stranded[];
-  /** Such as `2 EST devices with the profile "router"`. */
-  readonly description: string;
-  readonly fix: string;
-}
-
 const MAX_KEYS = 5;
 const NOUNS = { device: 'EST device', acme: 'ACME client', attested: 'attested device' };
 
@@ -162,7 +152,8 @@ function keyTypeIn({ der }: CertificateSpec): string {
   return key.ok ? keyTypeOf(key.value) : 'unknown';
 }
 
-export function groupStranded(stranded: readonly Stranded[]): readonly StrandedGroup[] {
+/** By the kind of refusal, the CA and the profile. A group's reasons may differ in a name. */
+export function groupStranded(stranded: readonly Stranded[]) {
   const groups = Map.groupBy(stranded, ({ holder, problem, ca, profile, imposed }) => {
     return [holder, problem, ca, profile, imposed].join('/');
   });

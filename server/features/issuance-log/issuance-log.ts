@@ -2,29 +2,17 @@
 // Invariant: signatures depend only on the request and the key, so all nodes sign identically.
 
 import { hash } from 'node:crypto';
-import type {
-  LogOrder,
-  LogPolicy,
-  SignedLog,
-} from '../../../core/features/issuance-log/contract.ts';
+import type { LogOrder, SignedLog } from '../../../core/features/issuance-log/contract.ts';
 import { logIdOf, trustAnchorName } from '../../../core/features/issuance-log/trust-anchor.ts';
 import { assert } from '../../../core/lib/assert.ts';
 import { toBase64 } from '../../../core/lib/bytes.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { logAuthorityCertificate } from './authority-certificate.ts';
-import { type SigningCosigner, signCheckpoint, signSubtree } from './cosignature.ts';
+import { signCheckpoint, signSubtree } from './cosignature.ts';
 import type { LogKey } from './key-file.ts';
 import { checkpointText, writeNote } from './note.ts';
 
-export interface IssuanceLog {
-  readonly policy: LogPolicy;
-  /** The certificate that auditors and relying parties trust, in PEM. */
-  readonly anchorPem: string;
-  readonly cosigner: SigningCosigner;
-  /** Trust anchor id of the log, which differs from its CA's. */
-  readonly logId: string;
-  readonly sign: (order: LogOrder) => SignedLog;
-}
+export type IssuanceLog = ReturnType<typeof openIssuanceLog>;
 
 export interface LogSettings {
   /** Trust anchor id of the CA. */
@@ -42,7 +30,7 @@ const NUMBER = 1;
  */
 const TIMELESS = 0;
 
-export function openIssuanceLog({ id, url, intervalMs }: LogSettings, file: LogKey): IssuanceLog {
+export function openIssuanceLog({ id, url, intervalMs }: LogSettings, file: LogKey) {
   const { key, founder } = file;
   const { publicKey } = key;
   const cosigner = { id, publicKey: publicKey.bits, sign: key.sign };
@@ -50,10 +38,12 @@ export function openIssuanceLog({ id, url, intervalMs }: LogSettings, file: LogK
   const name = hash('sha256', `${id} ${publicKey.spkiHash}`, 'base64url').slice(0, 22);
   return {
     policy: { id: name, founder, intervalMs },
+    /** The certificate that auditors and relying parties trust. */
     anchorPem: toPem('CERTIFICATE', logAuthorityCertificate(id, publicKey, url)),
     cosigner,
+    /** Trust anchor id of the log, which differs from its CA's. */
     logId,
-    sign: (order) => {
+    sign: (order: LogOrder): SignedLog => {
       assert(order.log === name, 'a checkpoint to sign must belong to this issuance log');
       const text = checkpointText({ origin: trustAnchorName(logId), ...order });
       const signatures = [signCheckpoint(cosigner, logId, order, TIMELESS)];

@@ -4,7 +4,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { dirname } from 'node:path';
-import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/contract.ts';
+import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
 import type { DurableVotes } from '../../../core/features/issuance-log/issuance-log.ts';
 import { votesKey } from '../../../core/features/issuance-log/rows.ts';
 import type { Log } from '../../../io/log.ts';
@@ -16,13 +16,13 @@ import type { Config } from '../../config/config.ts';
 import { successorAddresses } from '../ca/addresses.ts';
 import { fingerprint } from '../ca/authorities.ts';
 import { plainConfig } from '../ca/plain-config.ts';
-import { type CosignerStatus, Cosigners } from './cosigners.ts';
+import { Cosigners } from './cosigners.ts';
 import { LOG_PATH, type LogView } from './endpoints.ts';
 import { mayCreateLogKey } from './files.ts';
 import { inFolder } from './folder-error.ts';
 import { openIssuanceLog } from './issuance-log.ts';
 import { makeLogKey, readLogKey } from './key-file.ts';
-import { type LogCa, openLogCa } from './log-ca.ts';
+import { openLogCa } from './log-ca.ts';
 import type { LogReader } from './log-reader.ts';
 import type { LogKey as SigningKey } from './log-signer.ts';
 import { logKeyFile, parseTrustAnchorId } from './settings.ts';
@@ -47,20 +47,7 @@ export function requireLogKey(config: Config): void {
 }
 
 /** A node's issuance log: the operations that the core needs, and the public view. */
-export interface NodeLog {
-  readonly policy: LogPolicy;
-  /**
-   * Call before the node votes. Throws a FolderError if the vote file is not accessible, and
-   * another OperatorError if it belongs to a different log.
-   */
-  readonly requireVotes: () => void;
-  readonly key: SigningKey;
-  /** Issues Merkle Tree certificates. */
-  readonly issue: LogCa['issue'];
-  readonly view: () => LogView;
-  readonly cosigners: () => readonly CosignerStatus[];
-  readonly close: () => void;
-}
+export type NodeLog = NonNullable<ReturnType<typeof openNodeLog>>;
 
 /**
  * Undefined if the log is disabled or has no key yet. Adds the log's CA to `authorities`. `reader`
@@ -72,7 +59,7 @@ export function openNodeLog(
   reader: (log: string) => LogReader | undefined,
   log: Log,
   tls?: ClientTls,
-): NodeLog | undefined {
+) {
   const file = logKeyFile(config);
   const key = config.mtc.enabled ? keyOf(config) : undefined;
   if (key === undefined) return undefined;
@@ -86,6 +73,10 @@ export function openNodeLog(
   authorities.set(LOG_CA, ca.authority);
   return {
     policy,
+    /**
+     * Call before the node votes. Throws a FolderError if the vote file is not accessible, and
+     * another OperatorError if it belongs to a different log.
+     */
     requireVotes: () => {
       inFolder(`cannot write to ${folder}`, () => votes.requireWritable());
       inFolder(`cannot read ${votesFile(folder)}`, () => requireSameLog(votes, file));
@@ -94,9 +85,13 @@ export function openNodeLog(
       sign,
       voteFile: () => votes.read(),
       writeVoteFile: (text) => votes.write(text),
-    },
+    } satisfies SigningKey,
     issue: ca.issue,
-    view: () => ({ anchorPem, reader: read(), linesFor: (size) => cosigners.linesFor(size) }),
+    view: (): LogView => ({
+      anchorPem,
+      reader: read(),
+      linesFor: (size) => cosigners.linesFor(size),
+    }),
     cosigners: () => cosigners.status,
     close: () => cosigners.close(),
   };

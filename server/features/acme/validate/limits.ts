@@ -3,49 +3,35 @@
 // Never here: ports and policy, which the operator configures.
 
 import { assert } from '../../../../core/lib/assert.ts';
-import { DNS_LIMITS, type DnsLimits } from '../../../../io/dns/limits.ts';
+import { DNS_LIMITS } from '../../../../io/dns/limits.ts';
 
-export interface ValidationLimits extends DnsLimits {
-  /** The timeout for one validation, including its time in the queue. */
-  readonly overallMs: number;
-  /** The timeout for one attempt: DNS, connections, redirects, the response and CAA. */
-  readonly attemptMs: number;
-  /** The timeout for connecting to one address before trying the next. */
-  readonly connectMs: number;
-  /** The delays between CAA retries while a client waits for its certificate. */
-  readonly retryDelaysMs: readonly number[];
-  /** The maximum number of concurrent attempts. */
-  readonly concurrent: number;
-  /** The maximum number of queued attempts; more are rejected. */
-  readonly queued: number;
-  /** The maximum number of validations waiting to retry; more are rejected. */
-  readonly paused: number;
-  /** RFC 8555 §8.3 sets no limit; the large public CAs follow ten. */
-  readonly redirects: number;
-  readonly addressesPerHost: number;
-  /** The size of a response without its content: headers, interim responses and chunk sizes. */
-  readonly headBytes: number;
-  /** A key authorization is about 90 bytes, so a longer body than this cannot be one. */
-  readonly bodyBytes: number;
-  readonly urlCharacters: number;
-  /** CAA lookups sent at the same time while climbing the tree. */
-  readonly caaLookups: number;
-}
+export type ValidationLimits = Readonly<typeof VALIDATION_LIMITS>;
 
-const VALIDATION_LIMITS: ValidationLimits = {
+const VALIDATION_LIMITS = {
   ...DNS_LIMITS,
+  /** The timeout for one validation, including its time in the queue. */
   overallMs: 30_000,
+  /** The timeout for one attempt: DNS, connections, redirects, the response and CAA. */
   attemptMs: 10_000,
+  /** The timeout for connecting to one address before trying the next. */
   connectMs: 3_000,
-  retryDelaysMs: [500, 1_000, 2_000],
+  /** The delays between CAA retries while a client waits for its certificate. */
+  retryDelaysMs: [500, 1_000, 2_000] as readonly number[],
+  /** The maximum number of concurrent attempts. */
   concurrent: 256,
+  /** The maximum number of queued attempts; more are rejected. */
   queued: 4_096,
+  /** The maximum number of validations waiting to retry; more are rejected. */
   paused: 16_384,
+  /** RFC 8555 §8.3 sets no limit; the large public CAs follow ten. */
   redirects: 10,
   addressesPerHost: 4,
+  /** The size of a response without its content: headers, interim responses and chunk sizes. */
   headBytes: 16_384,
+  /** A key authorization is about 90 bytes, so a longer body than this cannot be one. */
   bodyBytes: 4_096,
   urlCharacters: 2_048,
+  /** CAA lookups sent at the same time while climbing the tree. */
   caaLookups: 4,
 };
 

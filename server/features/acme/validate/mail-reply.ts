@@ -10,7 +10,7 @@ import { domainOf } from '../../../../core/lib/names/mail-address.ts';
 import { trimEnd } from '../../../../core/lib/text.ts';
 import type { Resolver } from '../../../../io/dns/resolver.ts';
 import { reportsDkimPass } from './authentication-results.ts';
-import { verifyDkim } from './dkim.ts';
+import { type DkimFailure, verifyDkim } from './dkim.ts';
 import { messageIdOf } from './email-reply-00.ts';
 import { type Entity, headerValues, readMail, textOf } from './mail-message.ts';
 
@@ -101,7 +101,7 @@ async function authenticateSender(
   mail: Entity,
   domain: string,
   { trusted, resolver, nowMs }: ReplyCheckOptions,
-): Promise<{ readonly reason: string; readonly mayPass?: true } | undefined> {
+): Promise<DkimFailure | undefined> {
   if (trusted === undefined) return verifyDkim(mail, domain, resolver, nowMs);
   if (reportsDkimPass(mail, trusted, domain)) return undefined;
   return { reason: `${trusted} does not report a valid DKIM signature from ${domain}` };

@@ -15,20 +15,13 @@ import { replicatedIds } from '../former-ids.ts';
 import { withJournal } from '../journal.ts';
 import { type CaInputs, loadCa } from '../loader.ts';
 import { previewFiles } from '../preview.ts';
-import { type CaDatabase, EMPTY_DATABASE, peekCaDatabase } from '../stored.ts';
+import { EMPTY_DATABASE, peekCaDatabase } from '../stored.ts';
 import { decodeOwner, pseudoId } from '../stored-format.ts';
 import { fetchState, type Target } from './server-state.ts';
 
 /** The part of a `CaCommand` that is needed here. */
 interface Command extends Target {
   readonly caContext: { readonly nowMs: number };
-}
-
-interface Fetched {
-  /** What the server knows of the CA, in the form in which it is stored. */
-  readonly database: CaDatabase;
-  /** The files that were added to the CA, also under its former IDs. */
-  readonly later: readonly CaFile[];
 }
 
 /** Loads the command's CA from `files`. Throws CaError. */
@@ -50,8 +43,11 @@ export function loadHistory(
   return loadCa(config, ca.id, onDisk, inputs, nowMs).history;
 }
 
-/** Undefined if no server is running. */
-export async function fetchDatabase(command: Command): Promise<Fetched | undefined> {
+/**
+ * What the server knows of the CA, in the form in which it is stored. `later`: the files that were
+ * added to it, also under its former IDs. Undefined if no server is running.
+ */
+export async function fetchDatabase(command: Command) {
   const { config, ca } = command;
   const later = await fetchFiles(config, ca.id).catch((error: unknown) => {
     if (error instanceof AdminFailure && error.isDown) return undefined;

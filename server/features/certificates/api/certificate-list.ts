@@ -3,13 +3,14 @@
 
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { Answer } from '../../../api/answer.ts';
-import { MAX_CERTIFICATES, type Page } from '../../../api/find.ts';
+import { MAX_CERTIFICATES } from '../../../api/find.ts';
 import type { ServerSide } from '../../../api/route.ts';
+import type { Infer } from '../../../api/schema.ts';
 import { found, PAGING } from '../../../api/search.ts';
-import { optionalFlag } from '../../../api/shape.ts';
+import { type Inputs, optionalFlag } from '../../../api/shape.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
 import { type Export, exportCertificates, MAX_EXPORTED } from '../queries/certificate-export.ts';
-import { countCertificates, type Total } from '../queries/certificate-total.ts';
+import { countCertificates } from '../queries/certificate-total.ts';
 import {
   type CertificateItem,
   type CertificateSearch,
@@ -17,14 +18,9 @@ import {
 } from '../queries/certificates.ts';
 import { withRequesters } from '../queries/requesters.ts';
 import { similarNames } from '../queries/similar-names.ts';
-import type { LostPeriod } from './schemas/certificates.ts';
+import type { CERTIFICATE_LIST } from './schemas/certificates.ts';
 
-export interface CertificateList extends Page<CertificateItem> {
-  /** Only if the query asked for it. */
-  readonly total?: Total;
-  readonly similarNames?: readonly string[];
-  readonly lostPeriods?: readonly LostPeriod[];
-}
+export type CertificateList = Infer<(typeof CERTIFICATE_LIST)[0]>;
 
 /** Why no CRL covers each of these imported certificates, by serial number. Omits the covered ones. */
 type CoverageGaps = (serials: readonly string[]) => Promise<ReadonlyMap<string, string>>;
@@ -51,11 +47,8 @@ export const LIST_OPTIONS = {
   suggest: optionalFlag(true, 'If `exactName` matches nothing, add `similarNames`.'),
 } as const;
 
-type Request = CertificateSearch & {
-  readonly format?: 'json' | 'csv';
-  readonly total?: boolean;
-  readonly suggest?: boolean;
-};
+type Request = CertificateSearch &
+  Pick<Inputs<typeof LIST_OPTIONS>, 'format' | 'total' | 'suggest'>;
 
 export function listCertificates(
   server: ServerSide,

@@ -134,12 +134,7 @@ async function readAgain(url: URL, agent: Agent): Promise<Uint8Array | undefined
   }
 }
 
-interface Answer {
-  readonly status: number;
-  readonly body: Uint8Array;
-}
-
-function readOnce(url: URL, agent: Agent): Promise<Answer> {
+function readOnce(url: URL, agent: Agent): Promise<{ status: number; body: Uint8Array }> {
   return new Promise((resolve, reject) => {
     const get = url.protocol === 'https:' ? getByTls : getPlainly;
     const headers = { 'Accept-Encoding': 'gzip, identity' };

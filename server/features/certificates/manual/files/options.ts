@@ -1,23 +1,15 @@
 // Reads the options of `akamu cert create` and `renew` that say what to generate, and where it goes.
 
-import { KEY_TYPES, type KeyType } from '../../../../../io/pki/x509/key-type.ts';
-import { KEY_FORMATS, type KeyFormat } from '../../../../ca/leaves/key-formats.ts';
+import { KEY_TYPES } from '../../../../../io/pki/x509/key-type.ts';
+import { KEY_FORMATS } from '../../../../ca/leaves/key-formats.ts';
 import { requireChoice } from '../../../../cli/choice.ts';
 import { type OptionValues, textOption, UsageError } from '../../../../cli/command.ts';
 import { PKCS12_NAME } from '../../../../cli/output-file.ts';
 
-export interface KeyOptions {
-  readonly format: KeyFormat;
-  readonly keyType: KeyType | undefined;
-  readonly out: string;
-  readonly isOutGiven: boolean;
-  readonly defaultOut: string;
-  readonly keyOut: string | undefined;
-  readonly passwordFile: string | undefined;
-}
+export type KeyOptions = Readonly<ReturnType<typeof keyOptionsOf>>;
 
 /** `defaultOut` is the file for a PEM certificate. */
-export function keyOptionsOf(values: OptionValues, defaultOut: string): KeyOptions {
+export function keyOptionsOf(values: OptionValues, defaultOut: string) {
   const given = textOption(values, 'out');
   const keyOut = textOption(values, 'key-out');
   const implied = PKCS12_NAME.test(given ?? '') ? 'pkcs12' : 'pem';
