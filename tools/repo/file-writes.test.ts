@@ -25,7 +25,8 @@ const WRITERS: Readonly<Record<string, string>> = {
   'io/pki/signer/token-pin.ts': 'rmSync writeFileSync',
   'io/store/sql/sqlite-open.ts': 'mkdirSync openSync',
   'server/features/audit/file-sink.ts': 'open openSync',
-  'server/features/issuance-log/vote-file.ts': 'open rename renameSync rmSync writeFileSync',
+  'server/features/issuance-log/vote-file.ts':
+    'open rename renameSync rmSync writeFile writeFileSync',
   'server/node/journal/directory.ts': '.remove .rename',
   'server/node/journal/file.ts': '.mkdir .remove .rename .truncate',
   // The next start repeats these changes if a power cut has undone them.

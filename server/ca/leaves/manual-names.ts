@@ -92,29 +92,6 @@ export function toWritten({ type, text }: RawName): WrittenName {
   return { text, name: unwrapOrRefuse(NAME_TYPES[type].read(text)) };
 }
 
-function namesInCsr(
-  csr: ManualCsr,
-  added: readonly WrittenName[],
-  patterns: Patterns,
-): readonly WrittenName[] {
-  const allowsHosts = patterns.length === 0 || patterns.some((text) => !text.startsWith('email:'));
-  if (allowsHosts && !allowsIdentities(patterns)) {
-    const own = [...csr.commonNames, ...csr.altNames];
-    // Next to a host, an email address in a CSR is the administrator's contact.
-    const hasHost = [...added, ...own].some(({ name }) => name.type !== 'email');
-    return own.filter(({ name }) => !hasHost || name.type !== 'email');
-  }
-  const hasHolder = added.some(({ name }) => name.type === 'cn');
-  const takes = (type: IdentifierType) =>
-    hasPatternFor(patterns, type) && !(type === 'cn' && hasHolder);
-  return [
-    // A CN such as `jdoe` is a hostname only if a pattern says so.
-    ...csr.commonNames.filter(({ name }) => !hasHolder && matchesPattern(patterns, name)),
-    ...csr.altNames.filter(({ name }) => takes(name.type)),
-    ...csr.identities.filter(({ type }) => takes(type)).map(toWritten),
-  ];
-}
-
 /** What the certificate for a CSR contains under this policy, and what it leaves out. */
 export function describeLeaf(csr: ManualCsr, names: LeafNames, policy: LeafPolicy): LeafContents {
   const name = leafSubject(policy, leafCommonName(policy, names));
@@ -138,4 +115,27 @@ export function describeLeaf(csr: ManualCsr, names: LeafNames, policy: LeafPolic
     ...csr.requested.filter((label) => !included.has(label)),
   ];
   return { subject, keyUsages, extendedKeyUsages, ignored };
+}
+
+function namesInCsr(
+  csr: ManualCsr,
+  added: readonly WrittenName[],
+  patterns: Patterns,
+): readonly WrittenName[] {
+  const allowsHosts = patterns.length === 0 || patterns.some((text) => !text.startsWith('email:'));
+  if (allowsHosts && !allowsIdentities(patterns)) {
+    const own = [...csr.commonNames, ...csr.altNames];
+    // Next to a host, an email address in a CSR is the administrator's contact.
+    const hasHost = [...added, ...own].some(({ name }) => name.type !== 'email');
+    return own.filter(({ name }) => !hasHost || name.type !== 'email');
+  }
+  const hasHolder = added.some(({ name }) => name.type === 'cn');
+  const takes = (type: IdentifierType) =>
+    hasPatternFor(patterns, type) && !(type === 'cn' && hasHolder);
+  return [
+    // A CN such as `jdoe` is a hostname only if a pattern says so.
+    ...csr.commonNames.filter(({ name }) => !hasHolder && matchesPattern(patterns, name)),
+    ...csr.altNames.filter(({ name }) => takes(name.type)),
+    ...csr.identities.filter(({ type }) => takes(type)).map(toWritten),
+  ];
 }

@@ -4,9 +4,6 @@ import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { type Command, lazy, type Option } from '../../cli/command.ts';
 import { DRY_RUN, JSON_OPTION, SERVER_CONFIG, SERVER_OPTIONS, YES } from '../../cli/options.ts';
 
-/** What every command that creates a key says about backups. */
-export const BACKUP_DUE = 'a new backup is due: akamu backup FILE --ca-files PASSPHRASE_FILE';
-
 export const CA_OPTION: Option = {
   name: 'ca',
   value: 'ID',

@@ -93,12 +93,6 @@ export async function shareInstalled(
   }
 }
 
-/** Those that share their key with another. After a change of key, key-copies.ts replicates both. */
-function renewals(pems: readonly string[]): readonly string[] {
-  const keys = pems.map((pem) => readableCertificates({ pem }).map(keyHash).join());
-  return pems.filter((_, at) => keys.filter((key) => key === keys[at]).length > 1);
-}
-
 /** The metadata for the current roots of these CAs. */
 export function rootMetadata(authorities: Authorities): Map<string, string> {
   const roots = everyKey(authorities).flatMap(({ rootPem }) => rootPem ?? []);
@@ -109,4 +103,10 @@ export function rootMetadata(authorities: Authorities): Map<string, string> {
 export async function readHeldRoots(database: DatabaseConfig): Promise<readonly Certificate[]> {
   const metadata = (await peek(database, readMetadata)) ?? new Map();
   return decodeMetadata(metadata).roots.flatMap((pem) => parseCertificates(pem));
+}
+
+/** Those that share their key with another. After a change of key, key-copies.ts replicates both. */
+function renewals(pems: readonly string[]): readonly string[] {
+  const keys = pems.map((pem) => readableCertificates({ pem }).map(keyHash).join());
+  return pems.filter((_, at) => keys.filter((key) => key === keys[at]).length > 1);
 }

@@ -236,15 +236,6 @@ export class CaWatch implements Fallible {
   }
 }
 
-function isSame(a: CaSource, b: CaSource): boolean {
-  // A key may arrive before the secret that opens it.
-  if (a.secret.fingerprint !== b.secret.fingerprint && a.files.length > 0) return false;
-  return isDeepStrictEqual(
-    [a.files, a.records, a.subordinates],
-    [b.files, b.records, b.subordinates],
-  );
-}
-
 export function measureCas({
   authorities,
   metrics,
@@ -263,4 +254,13 @@ export function measureCas({
     set('issuing', expiresMs);
     set('root', rootExpiresMs);
   }
+}
+
+function isSame(a: CaSource, b: CaSource): boolean {
+  // A key may arrive before the secret that opens it.
+  if (a.secret.fingerprint !== b.secret.fingerprint && a.files.length > 0) return false;
+  return isDeepStrictEqual(
+    [a.files, a.records, a.subordinates],
+    [b.files, b.records, b.subordinates],
+  );
 }

@@ -87,6 +87,55 @@ export function estHandler(options: EstOptions): RequestListener {
   };
 }
 
+/** The new certificate, or the response to a refusal. */
+export async function askCore(
+  options: EnrollmentOptions,
+  message: IncomingMessage,
+  command: EnrollCommand,
+) {
+  const config = options.config();
+  const address = clientAddress(message, config.server.trustedProxies);
+  const client = address && rateLimitKey(address);
+  const node = options.node(describeSender(message, config));
+  const result =
+    node === 'stopped' ? undefined : await node.command({ kind: 'enroll', ...command, client });
+  if (result === undefined) return unavailable('this node is temporarily unavailable');
+  return result.ok ? result.value : refusalResponse(result);
+}
+
+/** For everything that counts clients. The first, anonymous request of an enrollment is no refusal. */
+export function estExchange(
+  { message, operation, names: identifiers }: Omit<EstRequest, 'label'>,
+  { status, body, explanation, problem, isAuthenticated = false }: EstResponse,
+  config: Config,
+  atMs: number,
+): Exchange {
+  const names = identifiers.slice(0, MAX_NAMES).map(({ value }) => shorten(value));
+  const address = clientAddress(message, config.server.trustedProxies) ?? '';
+  const sender = describeSender(message, config);
+  const id = [address, ...names].join(' ');
+  const client = {
+    id,
+    names,
+    address,
+    sender,
+    isAuthenticated,
+    account: undefined,
+    url: undefined,
+  };
+  const route = operation === undefined ? 'none' : `est-${operation}`;
+  const target = shorten(pathOf(message.url));
+  const exchange = { route, status, target, atMs, isSigned: false, client: () => client };
+  if (status < 400) return exchange;
+  const detail = explanation ?? body.trim();
+  const text = shorten(`${status} ${detail}`);
+  const isRefusal = problem !== undefined && status < 500;
+  const stop = isRefusal
+    ? ({ step: 'enrollment', atMs, cause: problem, text } as const)
+    : undefined;
+  return { ...exchange, error: { problem: problem ?? '', detail, text }, stop };
+}
+
 async function handle(
   options: EstOptions,
   request: EstRequest,
@@ -171,22 +220,6 @@ async function submit(
   return certsOnly(message, [der], 'application/pkcs7-mime; smime-type=certs-only');
 }
 
-/** The new certificate, or the response to a refusal. */
-export async function askCore(
-  options: EnrollmentOptions,
-  message: IncomingMessage,
-  command: EnrollCommand,
-) {
-  const config = options.config();
-  const address = clientAddress(message, config.server.trustedProxies);
-  const client = address && rateLimitKey(address);
-  const node = options.node(describeSender(message, config));
-  const result =
-    node === 'stopped' ? undefined : await node.command({ kind: 'enroll', ...command, client });
-  if (result === undefined) return unavailable('this node is temporarily unavailable');
-  return result.ok ? result.value : refusalResponse(result);
-}
-
 async function credentialOf(
   { config, issuerKeys }: EstOptions,
   { message, operation, label = '' }: EstRequest,
@@ -195,37 +228,4 @@ async function credentialOf(
   const token = bearerToken(message);
   if (token === undefined) return readPassword(message);
   return verifyToken(token, config().tokens.get(label), issuerKeys);
-}
-
-/** For everything that counts clients. The first, anonymous request of an enrollment is no refusal. */
-export function estExchange(
-  { message, operation, names: identifiers }: Omit<EstRequest, 'label'>,
-  { status, body, explanation, problem, isAuthenticated = false }: EstResponse,
-  config: Config,
-  atMs: number,
-): Exchange {
-  const names = identifiers.slice(0, MAX_NAMES).map(({ value }) => shorten(value));
-  const address = clientAddress(message, config.server.trustedProxies) ?? '';
-  const sender = describeSender(message, config);
-  const id = [address, ...names].join(' ');
-  const client = {
-    id,
-    names,
-    address,
-    sender,
-    isAuthenticated,
-    account: undefined,
-    url: undefined,
-  };
-  const route = operation === undefined ? 'none' : `est-${operation}`;
-  const target = shorten(pathOf(message.url));
-  const exchange = { route, status, target, atMs, isSigned: false, client: () => client };
-  if (status < 400) return exchange;
-  const detail = explanation ?? body.trim();
-  const text = shorten(`${status} ${detail}`);
-  const isRefusal = problem !== undefined && status < 500;
-  const stop = isRefusal
-    ? ({ step: 'enrollment', atMs, cause: problem, text } as const)
-    : undefined;
-  return { ...exchange, error: { problem: problem ?? '', detail, text }, stop };
 }

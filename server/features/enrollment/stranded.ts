@@ -1,4 +1,5 @@
-// Finds the holders of valid, unrenewed certificates whose next renewal a policy would refuse.
+// Finds and describes the holders of valid, unrenewed certificates whose next renewal a policy
+// would refuse.
 // Invariant: each certificate passed the gate once, so an unchanged system has none. The scan reads
 // each certificate once, in short queries.
 
@@ -87,6 +88,20 @@ export async function findStranded(
   return [...new Map(unrenewed.map((each) => [`${each.account} ${each.names}`, each])).values()];
 }
 
+/** By the kind of refusal, the CA and the profile. A group's reasons may differ in a name. */
+export function groupStranded(stranded: readonly Stranded[]) {
+  const groups = Map.groupBy(stranded, ({ holder, problem, ca, profile, imposed }) => {
+    return [holder, problem, ca, profile, imposed].join('/');
+  });
+  return [...groups].map(([id, members]) => {
+    const first = members[0]!;
+    const { holder, ca, profile } = first;
+    const count = pluralize(members.length, NOUNS[holder]);
+    const source = profile === undefined ? `of CA "${ca}"` : `with the profile "${profile}"`;
+    return { id, first, members, description: `${count} ${source}`, fix: fixFor(first, members) };
+  });
+}
+
 async function hasKeylessAccount(reader: Reader): Promise<boolean> {
   const term = termOf(TERMS.thumbprint, NO_KEY.thumbprint);
   const rows = await reader.rows('SELECT 1 FROM search_terms WHERE term = ? LIMIT 1', [term]);
@@ -150,20 +165,6 @@ async function load(reader: Reader, kind: string, ids: readonly string[]): Promi
 function keyTypeIn({ der }: CertificateSpec): string {
   const key = readPublicKey(parseCertificate(Buffer.from(der, 'base64')).spki);
   return key.ok ? keyTypeOf(key.value) : 'unknown';
-}
-
-/** By the kind of refusal, the CA and the profile. A group's reasons may differ in a name. */
-export function groupStranded(stranded: readonly Stranded[]) {
-  const groups = Map.groupBy(stranded, ({ holder, problem, ca, profile, imposed }) => {
-    return [holder, problem, ca, profile, imposed].join('/');
-  });
-  return [...groups].map(([id, members]) => {
-    const first = members[0]!;
-    const { holder, ca, profile } = first;
-    const count = pluralize(members.length, NOUNS[holder]);
-    const source = profile === undefined ? `of CA "${ca}"` : `with the profile "${profile}"`;
-    return { id, first, members, description: `${count} ${source}`, fix: fixFor(first, members) };
-  });
 }
 
 function fixFor(first: Stranded, members: readonly Stranded[]): string {

@@ -69,34 +69,6 @@ export async function answerTo(view: LogView, path: string): Promise<WebResponse
   return bytes === undefined ? UNAVAILABLE : page(200, BYTES, bytes, FOR_GOOD);
 }
 
-async function contentOf(
-  reader: NonNullable<LogView['reader']>,
-  { level, index, width }: TileName,
-): Promise<Uint8Array | undefined> {
-  if (level !== 'entries') {
-    return (await reader.tile(level, index))?.subarray(0, width * FORMAT.hashBytes);
-  }
-  const entries = await reader.entries(index);
-  if (entries.length < width) return undefined;
-  return writeBundle(entries.slice(0, width).map(({ entry }) => entry));
-}
-
-function missing(reason: string): WebResponse {
-  // Not cacheable: it may exist a moment later.
-  return page(404, TEXT, `${reason}\n`, 'no-store');
-}
-
-function page(
-  status: number,
-  type: string,
-  body: string | Uint8Array,
-  caching: string,
-  more: WebResponse['headers'] = [],
-): WebResponse {
-  const headers = [['Content-Type', type], ['Cache-Control', caching], ...more] as const;
-  return { status, headers, body, route: 'log' };
-}
-
 /** Serves the issuance log, if there is one, and passes other requests to `next`. */
 export function withLog(
   view: () => LogView | undefined,
@@ -128,6 +100,34 @@ export function withLog(
         .finally(() => inFlight--);
     }
   };
+}
+
+async function contentOf(
+  reader: NonNullable<LogView['reader']>,
+  { level, index, width }: TileName,
+): Promise<Uint8Array | undefined> {
+  if (level !== 'entries') {
+    return (await reader.tile(level, index))?.subarray(0, width * FORMAT.hashBytes);
+  }
+  const entries = await reader.entries(index);
+  if (entries.length < width) return undefined;
+  return writeBundle(entries.slice(0, width).map(({ entry }) => entry));
+}
+
+function missing(reason: string): WebResponse {
+  // Not cacheable: it may exist a moment later.
+  return page(404, TEXT, `${reason}\n`, 'no-store');
+}
+
+function page(
+  status: number,
+  type: string,
+  body: string | Uint8Array,
+  caching: string,
+  more: WebResponse['headers'] = [],
+): WebResponse {
+  const headers = [['Content-Type', type], ['Cache-Control', caching], ...more] as const;
+  return { status, headers, body, route: 'log' };
 }
 
 /** Entry bundles compress well; hash tiles do not (tlog-tiles, "Log entries"). */

@@ -37,20 +37,6 @@ export async function logHealthPage(engine: Engine): Promise<Page | undefined> {
   return notReadyPage(`${reason}\n${advice}`, tolerance.isDownloading === true);
 }
 
-function describeDegraded(
-  { stopped, voters }: LogStatus,
-  self: string | undefined,
-  names: NodeNames,
-): Explanation {
-  return stopped === null
-    ? { problem: 'would stall without one more node', fix: 'see', command: 'akamu cluster status' }
-    : { problem: 'is stalled', fix: stallFix(voters, self, names) };
-}
-
-function warn(warning: Explained): Page {
-  return degradedPage(withPrefix('the issuance log ', warning));
-}
-
 /** A removal is suggested only where it resumes the log, because it cannot be undone. */
 export function stallFix(
   voters: readonly Voter[],
@@ -70,4 +56,18 @@ export function stallFix(
     'start the missing nodes with their own data; replacing or removing them does not help. ' +
     `If you cannot, see “Start a new log” in ${PAGE}`
   );
+}
+
+function describeDegraded(
+  { stopped, voters }: LogStatus,
+  self: string | undefined,
+  names: NodeNames,
+): Explanation {
+  return stopped === null
+    ? { problem: 'would stall without one more node', fix: 'see', command: 'akamu cluster status' }
+    : { problem: 'is stalled', fix: stallFix(voters, self, names) };
+}
+
+function warn(warning: Explained): Page {
+  return degradedPage(withPrefix('the issuance log ', warning));
 }

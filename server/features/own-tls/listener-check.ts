@@ -1,4 +1,4 @@
-// The check of the certificate that the ACME listener presents.
+// The checks of the certificate that the ACME listener presents, and of its chain.
 
 import { caUrl } from '../../../core/features/ca/paths.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';

@@ -39,23 +39,6 @@ export function recallCheck(): Check {
   });
 }
 
-function deadlineFinding(
-  { id, atMs, revokeMs, waiting, isOver }: RecallItem,
-  nowMs: number,
-): Finding<'recall-deadline'> | undefined {
-  if (isOver || waiting === 0 || revokeMs === undefined) return undefined;
-  // Clients that support ARI get the first half of the time to renew by themselves.
-  if (nowMs < (atMs + revokeMs) / 2) return undefined;
-  return {
-    code: 'recall-deadline',
-    subject: id,
-    message: `Recall "${id}" will revoke ${pluralize(waiting, 'unreplaced certificate')} at ${formatTime(revokeMs)}`,
-    fix: 'renew each one before then, or end the recall. List them',
-    command: `akamu cert list --recall ${id} --progress waiting`,
-    page: `/certificates?recall=${encodeURIComponent(id)}&progress=waiting`,
-  };
-}
-
 export function coverageCheck(imports: ImportChecksum): Check {
   const cache = new QueryCache<readonly Uncovered[]>([IMPORT_EVIDENCE]);
   return check({
@@ -86,6 +69,23 @@ export function coverageCheck(imports: ImportChecksum): Check {
       });
     },
   });
+}
+
+function deadlineFinding(
+  { id, atMs, revokeMs, waiting, isOver }: RecallItem,
+  nowMs: number,
+): Finding<'recall-deadline'> | undefined {
+  if (isOver || waiting === 0 || revokeMs === undefined) return undefined;
+  // Clients that support ARI get the first half of the time to renew by themselves.
+  if (nowMs < (atMs + revokeMs) / 2) return undefined;
+  return {
+    code: 'recall-deadline',
+    subject: id,
+    message: `Recall "${id}" will revoke ${pluralize(waiting, 'unreplaced certificate')} at ${formatTime(revokeMs)}`,
+    fix: 'renew each one before then, or end the recall. List them',
+    command: `akamu cert list --recall ${id} --progress waiting`,
+    page: `/certificates?recall=${encodeURIComponent(id)}&progress=waiting`,
+  };
 }
 
 function countUnexpired(uncovered: readonly Uncovered[], nowMs: number): readonly IssuerCoverage[] {

@@ -139,27 +139,8 @@ export async function readRevocations(database: Database, cutoffMs: number): Pro
   return entries;
 }
 
-/** Goes through the list at most once a day. */
-function dropExpired(list: List, cutoffMs: number): void {
-  if (cutoffMs < list.cutoffMs + DAY_MS) return;
-  list.cutoffMs = cutoffMs;
-  for (const [key, { notAfterMs }] of list.entries) {
-    if (notAfterMs <= cutoffMs) list.entries.delete(key);
-  }
-}
-
 export function canShowRevocation({ kind }: RecordKey): boolean {
   return kind === CERTIFICATE.name || kind === REVOKED_SERIAL.name;
-}
-
-function entryOf(record: StoredRecord): Entry | undefined {
-  if (!showsRevocation(record)) return undefined;
-  return { issuers: revokingIssuers(record), notAfterMs: expiryOf(record) };
-}
-
-function update(entries: Entries, key: string, entry: Entry | undefined): void {
-  if (entry === undefined) entries.delete(key);
-  else entries.set(key, entry);
 }
 
 /** Whether the certificate was revoked or recalled, and so must be replaced now. */
@@ -175,4 +156,23 @@ export async function isWithdrawn(view: OperatorView, serial: string): Promise<b
 export async function revokedBy(view: OperatorView, serial: string): Promise<readonly string[]> {
   if (view === 'stopped') throw new Error('the database is unavailable');
   return (await view.records.load(serialKeys(serial))).flatMap(revokingIssuers);
+}
+
+/** Goes through the list at most once a day. */
+function dropExpired(list: List, cutoffMs: number): void {
+  if (cutoffMs < list.cutoffMs + DAY_MS) return;
+  list.cutoffMs = cutoffMs;
+  for (const [key, { notAfterMs }] of list.entries) {
+    if (notAfterMs <= cutoffMs) list.entries.delete(key);
+  }
+}
+
+function entryOf(record: StoredRecord): Entry | undefined {
+  if (!showsRevocation(record)) return undefined;
+  return { issuers: revokingIssuers(record), notAfterMs: expiryOf(record) };
+}
+
+function update(entries: Entries, key: string, entry: Entry | undefined): void {
+  if (entry === undefined) entries.delete(key);
+  else entries.set(key, entry);
 }

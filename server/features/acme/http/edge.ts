@@ -44,6 +44,17 @@ export function edge(
   };
 }
 
+/** Tells the core who sent a request, as far as the configuration calls for it. */
+export function describeClient(
+  message: IncomingMessage,
+  config: Config,
+  policy: Pick<Policy, 'rules'>,
+): RequestOrigin {
+  const address = limitsAddresses(policy) && clientAddress(message, config.server.trustedProxies);
+  const sender = describeSender(message, config);
+  return { ...(address && { client: rateLimitKey(address) }), ...(sender && { sender }) };
+}
+
 function toWebRequest(
   message: IncomingMessage,
   body: string | BodyError,
@@ -58,15 +69,4 @@ function toWebRequest(
     body,
     ...client,
   };
-}
-
-/** Tells the core who sent a request, as far as the configuration calls for it. */
-export function describeClient(
-  message: IncomingMessage,
-  config: Config,
-  policy: Pick<Policy, 'rules'>,
-): RequestOrigin {
-  const address = limitsAddresses(policy) && clientAddress(message, config.server.trustedProxies);
-  const sender = describeSender(message, config);
-  return { ...(address && { client: rateLimitKey(address) }), ...(sender && { sender }) };
 }

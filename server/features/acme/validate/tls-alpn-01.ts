@@ -72,6 +72,21 @@ export function serverNameOf({ type, value }: Identifier): string {
   return `${[...toHex(bytes)].reverse().join('.')}.ip6.arpa`;
 }
 
+/** Reads what RFC 8737 §3 requires and node:crypto does not expose. Throws unless it is DER. */
+export function readChallengeCertificate(der: Uint8Array): ChallengeCertificate {
+  const { issuer, subject, extensions } = readCertificateParts(der);
+  const names = extensions.get(ALT_NAMES);
+  const acme = extensions.get(ACME_IDENTIFIER);
+  return {
+    selfIssued: equalBytes(issuer, subject),
+    names: names && namesIn(names.value),
+    acmeIdentifier: acme && {
+      critical: acme.critical,
+      digest: readDer(acme.value, TAG.octetString, 'acmeIdentifier').content,
+    },
+  };
+}
+
 function readPeer(socket: TLSSocket, location: string): ChallengeCertificate & { signed: boolean } {
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) throw failed('tls', `${location}: the server sent no certificate`);
@@ -120,21 +135,6 @@ function isNameOf({ tag, value }: GeneralName, identifier: Identifier): boolean 
 function describeName({ tag, value }: GeneralName): string {
   if (tag === GENERAL_NAME.dns) return quoted(value);
   return `type ${tag & 0x1f} ${toHex(value.subarray(0, 16))}`;
-}
-
-/** Reads what RFC 8737 §3 requires and node:crypto does not expose. Throws unless it is DER. */
-export function readChallengeCertificate(der: Uint8Array): ChallengeCertificate {
-  const { issuer, subject, extensions } = readCertificateParts(der);
-  const names = extensions.get(ALT_NAMES);
-  const acme = extensions.get(ACME_IDENTIFIER);
-  return {
-    selfIssued: equalBytes(issuer, subject),
-    names: names && namesIn(names.value),
-    acmeIdentifier: acme && {
-      critical: acme.critical,
-      digest: readDer(acme.value, TAG.octetString, 'acmeIdentifier').content,
-    },
-  };
 }
 
 function namesIn(value: Uint8Array): readonly GeneralName[] {

@@ -104,6 +104,24 @@ export async function signSubordinate(values: OptionValues, context: Context): P
   await deliver(session, subordinate, out);
 }
 
+/** It changes only whether Akamu warns of an expiry, so it needs no root key. */
+export async function markReplaced(values: OptionValues, context: Context): Promise<void> {
+  const replacedBy = textOption(values, 'by');
+  if (!replacedBy) throw new UsageError('--by needs the serial number of the new CA, or "none"');
+  const server = await findServer(values, context);
+  const { items } = await callRoute(server, 'GET /admin/ca', {}, 'items');
+  const { id } = chooseCa(items, textOption(values, 'ca'));
+  const input = { ca: id, serial: textOption(values, 'SERIAL')!, replacedBy };
+  const marked = await callRoute(server, 'PUT /admin/ca/{ca}/subordinates/{serial}', input);
+  show(values, context, marked, ({ serial, successor }) => {
+    const state =
+      successor === null
+        ? 'is not replaced'
+        : `is replaced by ${successor}, so Akamu no longer warns of its expiry`;
+    return messageText(`the subordinate CA ${serial} ${state}`, context.widths?.print);
+  });
+}
+
 /** The setting's, or else the root's, because some clients ignore the constraints in a root. */
 function inheritedNames(configured: readonly string[] | undefined, ceremony: Ceremony) {
   const lists = [
@@ -211,22 +229,4 @@ function namesOption(values: OptionValues): readonly string[] | undefined {
     throw new UsageError({ problem: `--name-constraints: ${quote(name)} ${error.message}`, fix });
   }
   return names;
-}
-
-/** It changes only whether Akamu warns of an expiry, so it needs no root key. */
-export async function markReplaced(values: OptionValues, context: Context): Promise<void> {
-  const replacedBy = textOption(values, 'by');
-  if (!replacedBy) throw new UsageError('--by needs the serial number of the new CA, or "none"');
-  const server = await findServer(values, context);
-  const { items } = await callRoute(server, 'GET /admin/ca', {}, 'items');
-  const { id } = chooseCa(items, textOption(values, 'ca'));
-  const input = { ca: id, serial: textOption(values, 'SERIAL')!, replacedBy };
-  const marked = await callRoute(server, 'PUT /admin/ca/{ca}/subordinates/{serial}', input);
-  show(values, context, marked, ({ serial, successor }) => {
-    const state =
-      successor === null
-        ? 'is not replaced'
-        : `is replaced by ${successor}, so Akamu no longer warns of its expiry`;
-    return messageText(`the subordinate CA ${serial} ${state}`, context.widths?.print);
-  });
 }

@@ -12,7 +12,6 @@ import type { Path } from '../../../config/locate.ts';
 import { ALLOWLIST, type Restriction } from '../../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import { type Violation, violation } from '../../../config/violation.ts';
-import type { CaConfig } from './cas.ts';
 
 const DAY_SECS = 86_400;
 /** A stolen key stays usable this long without revocation. Public CAs allow no more either. */
@@ -292,7 +291,7 @@ export function validitySecsOf(
   return validitySecs ?? (validityDays ?? caDays) * DAY_SECS;
 }
 
-export function caOf({ ca }: Config, profile: ProfileConfig): CaConfig | undefined {
+export function caOf({ ca }: Config, profile: ProfileConfig): Config['ca'][number] | undefined {
   return ca.find(({ id, isDefault }) => id === profile.ca || (!profile.ca && isDefault));
 }
 
@@ -322,21 +321,21 @@ export function usagesOf(profile: ProfileConfig): Pick<CertificateTerms, 'keyUsa
 }
 
 /** Whether a CA offers the default certificate. Unless set, a profile for it turns that off. */
-export function issuesWithoutProfile(config: Config, ca: CaConfig): boolean {
+export function issuesWithoutProfile(config: Config, ca: Config['ca'][number]): boolean {
   return ca.isDefault || !(ca.requireProfile ?? hasProfile(config, ca));
 }
 
 /** Whether a CA accepts no orders, and only serves revocation. */
-export function isRetired(config: Config, ca: CaConfig): boolean {
+export function isRetired(config: Config, ca: Config['ca'][number]): boolean {
   return !issuesWithoutProfile(config, ca) && !hasProfile(config, ca);
 }
 
-function hasProfile(config: Config, { id }: CaConfig): boolean {
+function hasProfile(config: Config, { id }: Config['ca'][number]): boolean {
   return profilesIn(config).some(({ profile }) => profile.ca === id);
 }
 
 /** Whether a CA other than the default offers the default certificate, and no setting reports so. */
-function isOpenByOmission(config: Config, ca: CaConfig): boolean {
+function isOpenByOmission(config: Config, ca: Config['ca'][number]): boolean {
   return !ca.isDefault && ca.requireProfile === undefined && issuesWithoutProfile(config, ca);
 }
 

@@ -60,6 +60,20 @@ export function listCertificates(
   return found(list(server, node, search, Date.now()));
 }
 
+/** Marks the imported certificates that count as valid, although their old CA may have revoked them. */
+export async function withCoverageGaps<T extends CertificateItem>(
+  items: readonly T[],
+  findGaps: CoverageGaps,
+): Promise<readonly T[]> {
+  const imported = items.filter(({ account, state }) => account === IMPORTED && state === 'valid');
+  if (imported.length === 0) return items;
+  const gaps = await findGaps(imported.map(({ serial }) => serial));
+  return items.map((item) => {
+    const coverageGap = gaps.get(item.serial);
+    return coverageGap === undefined ? item : { ...item, coverageGap };
+  });
+}
+
 async function list(
   { reader, coverageGaps, journal }: ServerSide,
   node: OperatorSide,
@@ -98,18 +112,4 @@ async function download(exporting: Promise<Export>): Promise<Answer> {
     ['Akamu-Truncated', String(file.isTruncated)],
   ] as const;
   return { status: 200, headers, body: file.csv, route: 'admin' };
-}
-
-/** Marks the imported certificates that count as valid, although their old CA may have revoked them. */
-export async function withCoverageGaps<T extends CertificateItem>(
-  items: readonly T[],
-  findGaps: CoverageGaps,
-): Promise<readonly T[]> {
-  const imported = items.filter(({ account, state }) => account === IMPORTED && state === 'valid');
-  if (imported.length === 0) return items;
-  const gaps = await findGaps(imported.map(({ serial }) => serial));
-  return items.map((item) => {
-    const coverageGap = gaps.get(item.serial);
-    return coverageGap === undefined ? item : { ...item, coverageGap };
-  });
 }

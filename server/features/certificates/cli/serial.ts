@@ -117,6 +117,22 @@ export function mayMeanFile(text: string, file: string): boolean {
   return serialPrefix(text) === undefined || leafIn(file) !== undefined;
 }
 
+/** Throws if the text is the serial number of a subordinate CA, or a long enough prefix. */
+export async function refuseSubordinate(server: AdminServer, text: string): Promise<void> {
+  for (const ca of await fetchCas(server)) {
+    const [found] = matchSerial(text, ca.subordinates);
+    if (found === undefined) continue;
+    const { serial, subject, state } = found;
+    const changes =
+      `\nTo renew it: akamu ca sign CSR${caOption(ca)} --replaces ${serial}` +
+      `\nTo revoke it with the root key: akamu ca root-list${caOption(ca)} --revoke ${serial}`;
+    throw new AdminFailure(
+      `${serial} is the ${state} subordinate CA ${quote(subject)}\n` +
+        `To see it: akamu ca show${caOption(ca)}${state === 'revoked' ? '' : changes}`,
+    );
+  }
+}
+
 /** An expired certificate may have been pruned with its revocation, and an import would skip it. */
 function refuseExpired(file: string, leaf: X509Certificate): void {
   const old = summarize(leaf.raw);
@@ -165,20 +181,4 @@ function lowestOf(certificates: readonly X509Certificate[]): readonly X509Certif
   return certificates.filter(
     (ca) => !certificates.some((each) => each !== ca && each.checkIssued(ca)),
   );
-}
-
-/** Throws if the text is the serial number of a subordinate CA, or a long enough prefix. */
-export async function refuseSubordinate(server: AdminServer, text: string): Promise<void> {
-  for (const ca of await fetchCas(server)) {
-    const [found] = matchSerial(text, ca.subordinates);
-    if (found === undefined) continue;
-    const { serial, subject, state } = found;
-    const changes =
-      `\nTo renew it: akamu ca sign CSR${caOption(ca)} --replaces ${serial}` +
-      `\nTo revoke it with the root key: akamu ca root-list${caOption(ca)} --revoke ${serial}`;
-    throw new AdminFailure(
-      `${serial} is the ${state} subordinate CA ${quote(subject)}\n` +
-        `To see it: akamu ca show${caOption(ca)}${state === 'revoked' ? '' : changes}`,
-    );
-  }
 }

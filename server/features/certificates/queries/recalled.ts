@@ -37,16 +37,6 @@ export async function recallsAmong(
   return new Map(active.map((record) => [record.id, describe(record)]));
 }
 
-function describe(record: StoredRecord): CertificateRecall {
-  const { id, revokesReplaced } = recallOf(record)!;
-  const dueMs = revocationDueMs(record);
-  return {
-    id,
-    revokeMs: dueMs < certificateSpec(record).notAfterMs ? dueMs : null,
-    awaitsReplacement: revokesReplaced === true && replacedMsOf(record) === undefined,
-  };
-}
-
 /** Such as `to be revoked on 2027-01-31`. */
 export function revocationText(
   { revokeMs, awaitsReplacement }: CertificateRecall,
@@ -57,4 +47,14 @@ export function revocationText(
     ...(revokeMs === null ? [] : [`on ${format(revokeMs)}`]),
   ];
   return when.length === 0 ? 'no revocation scheduled' : `to be revoked ${when.join(' or ')}`;
+}
+
+function describe(record: StoredRecord): CertificateRecall {
+  const { id, revokesReplaced } = recallOf(record)!;
+  const dueMs = revocationDueMs(record);
+  return {
+    id,
+    revokeMs: dueMs < certificateSpec(record).notAfterMs ? dueMs : null,
+    awaitsReplacement: revokesReplaced === true && replacedMsOf(record) === undefined,
+  };
 }

@@ -96,6 +96,22 @@ export function readExchange(
   return { ...exchange, error: { problem, detail, text }, stop };
 }
 
+/** Also logs why a request was rejected, because some clients do not show the error. */
+export function countRequest(
+  metrics: Metrics,
+  log: Log,
+  exchange: Exchange,
+  seconds: number,
+): void {
+  const { route, status, target, error } = exchange;
+  metrics.increment('akamu_http_requests_total', { route, status: String(status) });
+  metrics.observe('akamu_http_request_seconds', seconds);
+  if (!error?.problem) return;
+  const { problem, detail } = error;
+  metrics.increment('akamu_acme_problems_total', { type: problem });
+  log.debug('acme', 'request rejected', { path: target, problem, detail });
+}
+
 function readClient({ message, body }: ObservedRequest, config: Config): Client {
   const jws = typeof body === 'string' ? parseJson(body) : undefined;
   const header = decodePart(jws, 'protected');
@@ -147,20 +163,4 @@ function textOf(value: Json | undefined): string | undefined {
 
 function member(object: Json | undefined, name: string): Json | undefined {
   return isJsonObject(object) ? object[name] : undefined;
-}
-
-/** Also logs why a request was rejected, because some clients do not show the error. */
-export function countRequest(
-  metrics: Metrics,
-  log: Log,
-  exchange: Exchange,
-  seconds: number,
-): void {
-  const { route, status, target, error } = exchange;
-  metrics.increment('akamu_http_requests_total', { route, status: String(status) });
-  metrics.observe('akamu_http_request_seconds', seconds);
-  if (!error?.problem) return;
-  const { problem, detail } = error;
-  metrics.increment('akamu_acme_problems_total', { type: problem });
-  log.debug('acme', 'request rejected', { path: target, problem, detail });
 }

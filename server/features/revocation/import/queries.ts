@@ -119,43 +119,6 @@ export async function findUncovered(
   return [...groups.values()];
 }
 
-async function findImported(
-  reader: Reader,
-  authorities: Authorities,
-  { after, limit }: Paging,
-  nowMs: number,
-) {
-  const issuers = issuerStandings(authorities);
-  const search = { account: IMPORTED, state: 'valid', issuers, after, limit } as const;
-  const found = await findPositions(reader, search, nowMs);
-  const serials = found.slice(0, limit).map(({ id }) => id);
-  const records = [...(await loadRecords(reader, CERTIFICATE.name, serials)).values()];
-  return { records, next: found.length > limit ? found[limit - 1] : undefined };
-}
-
-/** Undefined if the certificate needs no evidence, or its CA has been removed. */
-function coverageOf(record: StoredRecord, evidence: Evidence): CaCoverage | undefined {
-  const { ca: id, order, der } = certificateSpec(record);
-  const issuer = evidence.find(({ ids }) => ids.includes(id));
-  // The scrub reports a damaged record.
-  const certificate = unlessMalformed(() => parseCertificate(Buffer.from(der, 'base64')));
-  if (issuer === undefined || certificate === undefined || order === ARCHIVED) return undefined;
-  const facts = certificateFacts(certificate, importedAtOf(record));
-  return { ca: issuer.id, ...issuer.evidence.coverageOf(facts) };
-}
-
-function importedAtOf(record: StoredRecord) {
-  return CERTIFICATE.stored(record, 'made')!.at;
-}
-
-async function evidenceByIssuer(reader: Reader, authorities: Authorities) {
-  const records = await recordsWhere(reader, IMPORT_EVIDENCE.name);
-  const all = records.map((record) => IMPORT_EVIDENCE.read(record, 'made'));
-  return knownIssuers(authorities).map(({ id, ids }) => {
-    return { id, ids, evidence: new IssuerEvidence(all.filter(({ ca }) => ids.includes(ca))) };
-  });
-}
-
 /** The revocations that no stored certificate shows, by serial number. A page can be empty. */
 export async function findRevokedSerials(
   reader: Reader,
@@ -198,6 +161,43 @@ export class ImportChecksum {
   read(node: ChangeSource, reader: Reader): Promise<string> {
     return this.#cache.read(node, {}, (previous) => previous ?? queryChecksum(reader));
   }
+}
+
+async function findImported(
+  reader: Reader,
+  authorities: Authorities,
+  { after, limit }: Paging,
+  nowMs: number,
+) {
+  const issuers = issuerStandings(authorities);
+  const search = { account: IMPORTED, state: 'valid', issuers, after, limit } as const;
+  const found = await findPositions(reader, search, nowMs);
+  const serials = found.slice(0, limit).map(({ id }) => id);
+  const records = [...(await loadRecords(reader, CERTIFICATE.name, serials)).values()];
+  return { records, next: found.length > limit ? found[limit - 1] : undefined };
+}
+
+/** Undefined if the certificate needs no evidence, or its CA has been removed. */
+function coverageOf(record: StoredRecord, evidence: Evidence): CaCoverage | undefined {
+  const { ca: id, order, der } = certificateSpec(record);
+  const issuer = evidence.find(({ ids }) => ids.includes(id));
+  // The scrub reports a damaged record.
+  const certificate = unlessMalformed(() => parseCertificate(Buffer.from(der, 'base64')));
+  if (issuer === undefined || certificate === undefined || order === ARCHIVED) return undefined;
+  const facts = certificateFacts(certificate, importedAtOf(record));
+  return { ca: issuer.id, ...issuer.evidence.coverageOf(facts) };
+}
+
+function importedAtOf(record: StoredRecord) {
+  return CERTIFICATE.stored(record, 'made')!.at;
+}
+
+async function evidenceByIssuer(reader: Reader, authorities: Authorities) {
+  const records = await recordsWhere(reader, IMPORT_EVIDENCE.name);
+  const all = records.map((record) => IMPORT_EVIDENCE.read(record, 'made'));
+  return knownIssuers(authorities).map(({ id, ids }) => {
+    return { id, ids, evidence: new IssuerEvidence(all.filter(({ ca }) => ids.includes(ca))) };
+  });
 }
 
 async function queryChecksum(reader: Reader): Promise<string> {

@@ -1,4 +1,5 @@
-// Remembers what an import has sent so far, and counts each result once in its summary.
+// Remembers what an import has sent so far and which holds its CRLs release, and counts each result
+// once in its summary.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import type { CrlFacts } from '../../../../core/features/revocation/evidence.ts';
