@@ -121,7 +121,7 @@ function issuerWarnings(
       finding: certifiesServer ? 'ca-rejected' : 'ca-imperfect',
       setting,
       message:
-        'the CA certificate does not allow TLS server certificates; all orders will be rejected',
+        'the CA certificate does not allow TLS server certificates; orders for them will be rejected',
       fix: 'reissue it without extendedKeyUsage, or with serverAuth',
       blocksClients: certifiesServer,
     });
