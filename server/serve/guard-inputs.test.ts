@@ -47,7 +47,7 @@ type Input =
   | `enroll.${Credential['type']}`;
 
 /** Resolves to `PASSED`, or to the refusal. */
-type Request<T = void> = (value: T) => Promise<string>;
+type Request = () => Promise<string>;
 
 const PASSED = 'passed';
 const SECRET = 'A'.repeat(43);
@@ -55,6 +55,7 @@ const ADDRESS = { type: 'email', value: 'a@net.test' };
 const OLD_BASE = 'https://old.test';
 const JOSE = 'application/jose+json';
 const PROFILES = 'profiles.providers.local.profiles';
+const MAIL = 'email_challenge';
 const LAB = `${PROFILES}.lab`;
 const CLOCKS = { wall: Date.now, monotonic: performance.now };
 const [site, mailServer] = [new Site(), new MailServer()];
@@ -64,7 +65,7 @@ const node = await FileNode.create();
 const day = (days: number) => formatTime(START_MS + days * DAY_MS);
 const fileOf = (ca: string, name: string) => `${node.data}/${ca}/${name}.pem`;
 const filesOf = (id: string) => ({ key_file: fileOf(id, 'key'), cert_file: fileOf(id, 'cert') });
-const open = (id: string) => ({ id, ...filesOf(id), require_profile: false });
+const caSection = (id: string) => ({ id, ...filesOf(id), require_profile: false });
 
 /** Writes a CA with limits that `ca create` cannot set. `days`: its start and end, and its root's end. */
 function importCa(id: string, purpose: 'serverAuth' | 'emailProtection', days: number[]): void {
@@ -87,9 +88,9 @@ test.before(async () => {
     former_base_urls: [OLD_BASE],
     'tls.enabled': false,
     'debug.unlimited_starts': true,
-    'ca.1': { ...open('lab'), validity_days: 20, name_constraints: ['net.test'] },
-    'ca.2': open('web'),
-    'ca.3': open('mail'),
+    'ca.1': { ...caSection('lab'), validity_days: 20, name_constraints: ['net.test'] },
+    'ca.2': caSection('web'),
+    'ca.3': caSection('mail'),
     server: { order_expiry_secs: 600, authz_expiry_secs: 900, certificate_retention_days: 40 },
     'server.dns_resolver_addr': await site.dns.listen(),
     'server.max_body_bytes': 20_000,
@@ -125,9 +126,10 @@ async function order(ca = 'lab', fields = {}, client = account): Promise<string>
 }
 
 const accountId = () => account.kid!.split('/').at(-1)!;
+const webOrder = () => order('web');
 const mailOrder = (ca = 'lab', profile?: string) => order(ca, { identifiers: [ADDRESS], profile });
 const hostOrder = (ca: string) => order(ca, { identifiers: [{ type: 'dns', value: 'b.test' }] });
-const profileOrder = (ca = 'lab') => order(ca, { profile: 'lab' });
+const labOrder = (ca = 'lab') => order(ca, { profile: 'lab' });
 const ending = (ca: string, profile?: string) => (days: number) =>
   order(ca, { notAfter: day(days), profile });
 const renewing = (lifetime: number, days = 9) =>
@@ -189,11 +191,21 @@ async function pruneAfterJump(): Promise<string> {
 }
 
 const registerAfterRestart = (nonce: string) => node.restart().then(() => register({ nonce }));
+const useTwice = (kid: string) => boundOrder(kid).then(() => boundOrder(kid));
 const deactivate = () => account.post(account.kid!, { status: 'deactivated' });
 
 function revokeLab(): Promise<string> {
   const { serialNumber } = new X509Certificate(fs.readFileSync(fileOf('lab', 'cert')));
   return akamu(node, 'ca', 'root-list', '--ca', 'lab', '--revoke', serialNumber, '--yes');
+}
+
+/** Passes if ARI lets a new certificate wait for its renewal, even after `change`. */
+async function renewalInfo(change?: typeof revokeLab): Promise<string> {
+  const serial = Buffer.from((await account.issue({ profile: 'lab' })).serial, 'hex');
+  const id = `${node.server.policy.cas[1]!.keyId}.${serial.toString('base64url')}`;
+  await change?.();
+  const { body } = await site.send('acme', `/acme/renewal-info/${id}`);
+  return Date.parse(JSON.parse(body).suggestedWindow.start) > Date.now() ? PASSED : 'renew now';
 }
 
 /** Orders after a restore that has lost the withdrawal, and cannot tell whose journal has it. */
@@ -208,15 +220,13 @@ const whileHeld = (withdraw: () => Promise<unknown>) => async () => {
   return order().finally(() => akamu(node, 'journal', 'held', '--discard', '--yes'));
 };
 
-function guard(refusal: RegExp, healthy: Request, tripped: Request): () => Promise<void> {
-  return async () => {
-    assert.is(await healthy(), PASSED);
-    assert.match(await tripped(), refusal);
-  };
-}
+const guard = (refusal: RegExp, healthy: Request, tripped: Request) => async () => {
+  assert.is(await healthy(), PASSED);
+  assert.match(await tripped(), refusal);
+};
 
 /** The same request on each side of a limit that the node has started with. */
-function limit<T>(refusal: RegExp, within: T, beyond: T, request: Request<T>) {
+function limit<T>(refusal: RegExp, within: T, beyond: T, request: (value: T) => Promise<string>) {
   return guard(refusal, request.bind(undefined, within), request.bind(undefined, beyond));
 }
 
@@ -242,9 +252,7 @@ const CASES = {
     register(),
   ),
   eabKeys: limit(/unauthorized/, SECRET, 'Q'.repeat(43), (secret) => boundOrder('shared', secret)),
-  sharedEabKeys: limit(/already/, 'shared', 'single', (kid) =>
-    boundOrder(kid).then(() => boundOrder(kid)),
-  ),
+  sharedEabKeys: limit(/already/, 'shared', 'single', useTwice),
   allowsSubdomains: setting('server.allow_subdomain_auth', true, false, /^201/, () =>
     preauthorize(/subdomainAuth/),
   ),
@@ -256,36 +264,32 @@ const CASES = {
   retentionMs: limit(/within the retention period/, 40, 39.99, prune),
   'autoRenewal.minLifetimeMs': limit(/at least 7200 seconds/, 7200, 7199, renewing),
   'autoRenewal.maxDurationMs': limit(/than 864000 seconds/, 10, 11, (days) => renewing(7200, days)),
-  'mail.domains': setting('email_challenge.domains', ['net.test'], ['b.test'], /domain/, mailOrder),
-  'mail.mailsPerMailboxHour': setting('email_challenge.mails_per_mailbox', 99, 1, /@.* to 1/, () =>
-    mailOrder(),
-  ),
-  'mail.mailsPerAccountHour': setting('email_challenge.mails_per_account', 99, 1, /account/, () =>
-    mailOrder(),
-  ),
+  'mail.domains': setting(`${MAIL}.domains`, ['net.test'], ['b.test'], /domain/, mailOrder),
+  'mail.mailsPerMailboxHour': setting(`${MAIL}.mails_per_mailbox`, 99, 1, /@.* to 1/, mailOrder),
+  'mail.mailsPerAccountHour': setting(`${MAIL}.mails_per_account`, 99, 1, /account/, mailOrder),
   'rules.permitted': setting('policy.allowed_names', [], ['other.test'], /name policy/),
   'rules.excluded': setting('policy.denied_names', [], ['*.net.test'], /name policy/),
-  'rules.profile': setting('policy.profile', undefined, 'lab', /must use/, () => order('web')),
-  'rules.bindings': setting('policy.bindings.shared.denied_names', [], ['test'], /policy/, () =>
-    boundOrder(),
+  'rules.profile': setting('policy.profile', undefined, 'lab', /must use/, webOrder),
+  'rules.bindings': setting(
+    'policy.bindings.shared.denied_names',
+    [],
+    ['test'],
+    /name/,
+    boundOrder,
   ),
   'rules.accounts': setting('policy.accounts.ACCOUNT.denied_names', [], ['test'], /name policy/),
   'rules.ordersPerHour': setting('policy.orders_per_account', 999, 1, /account .* of 1 orders/),
   'rules.nameOrdersPerHour': setting('policy.orders_per_name', 99, 1, /@.* of 1 orders/, mailOrder),
   'rules.clientOrdersPerHour': setting('policy.orders_per_address', 999, 1, /127\..* of 1 orders/),
-  'rules.clientAccountsPerHour': setting('policy.accounts_per_address', 99, 1, /of 1 new/, () =>
-    register(),
-  ),
+  'rules.clientAccountsPerHour': setting('policy.accounts_per_address', 99, 1, / 1 new/, register),
   'profiles.allowedIdentifiers': setting(`${LAB}.allowed_identifiers`, [], ['dns:a'], /allow/, () =>
-    profileOrder(),
+    labOrder(),
   ),
-  'profiles.allowedAccounts': setting(`${LAB}.allowed_accounts`, [], ['manual'], /allowed/, () =>
-    profileOrder(),
-  ),
+  'profiles.allowedAccounts': setting(`${LAB}.allowed_accounts`, [], ['manual'], /allow/, labOrder),
   'profiles.allowedBindings': setting(`${LAB}.allowed_bindings`, [], ['single'], /allowed/, () =>
     boundOrder(),
   ),
-  'terms.ca': limit(/unknown profile/, 'lab', 'default', profileOrder),
+  'terms.ca': limit(/unknown profile/, 'lab', 'default', labOrder),
   'terms.validityMs': limit(/validity of 10 days/, 10, 11, ending('lab', 'lab')),
   'terms.purposes': limit(/for S\/MIME/, 'smime', 'lab', (profile) => mailOrder('lab', profile)),
   'terms.keyTypes': setting(`${LAB}.allowed_key_types`, [], ['ec:P-384'], /one of ec:P-384/, issue),
@@ -296,23 +300,21 @@ const CASES = {
   'cas.nameConstraints': limit(/constraint/, 'default', 'lab', hostOrder),
   'cas.isForServers': limit(/issuing TLS/, 'web', 'mail', hostOrder),
   'cas.isForMail': limit(/not allow issuing S\/MIME/, 'mail', 'web', mailOrder),
-  'cas.issuesWithoutProfile': setting('ca.2.require_profile', false, true, /retired/, () =>
-    order('web'),
-  ),
+  'cas.issuesWithoutProfile': setting('ca.2.require_profile', false, true, /retired/, webOrder),
   'cas.caaIdentities': setting('ca.1.caa_identities', ['a.test'], ['b.test'], /error:caa/, issue),
   'cas.keyHashes': limit(/one of the CA's keys/, '', 'lab', (keyOfCa) => issue({ keyOfCa })),
   'boot.nonces': guard(/badNonce/, register, () => newNonce().then(registerAfterRestart)),
   'boot.clockDoubt': guard(/clock jumped/, prune, pruneAfterJump),
   held: guard(/this account.*journal held/, order, whileHeld(deactivate)),
   'cas.isHeld': guard(/key of CA "lab".*journal held/, order, whileHeld(revokeLab)),
-  // Last, because it is permanent.
-  'cas.isRevoked': guard(/"lab" was revoked/, order, () => revokeLab().then(() => order())),
+  // These two come last, because the first revokes the CA "lab" permanently.
+  issuers: limit(/renew now/, undefined, revokeLab, renewalInfo),
+  'cas.isRevoked': limit(/"lab" was revoked/, 'web', 'lab', order),
 };
 
 /** Inputs, and the quick test in server/features that trips their guards through the shell. */
 const ELSEWHERE = {
   'ownHosts command.by operator.token': 'certificates/manual/ca-powers',
-  'issuers cas.hasRetiredRoot': 'ca/fallback',
   defaultClientAuth: 'certificates/checks/client-auth',
   fingerprints: 'installation/unreachable-peers',
   log: 'issuance-log/open',
@@ -326,7 +328,6 @@ const ELSEWHERE = {
   'web.client': '../serve/client-addresses',
   'gossip.durability': '../serve/cut-off',
   'gossip.peers gossip.isInvited': 'journal/empty-start',
-  'gossip.mayRejoin': 'cluster/removed-nodes',
   'host.outage host.signerError': '../serve/failing-dependencies',
   'host.isStopping': 'cluster/end-to-end/any-node',
 } as const;
@@ -336,8 +337,9 @@ const VALUE_ONLY = 'a gap: server/config/inheritance.test.ts only compares its v
 const NOT_TRIPPED = {
   'cas rules mail autoRenewal attestation profiles tokens': 'its members are listed',
   'profiles.terms boot.policy boot.gossip': 'its members are listed',
-  'renewalRetryAfterSecs renewalExplanationUrl websiteUrl label mail.from': 'only shown',
-  'profiles.description cas.chainPem cas.fullChainPem cas.rootPem cas.alternate': 'only served',
+  'renewalRetryAfterSecs renewalExplanationUrl websiteUrl label profiles.description': 'only shown',
+  'cas.chainPem cas.fullChainPem cas.rootPem cas.alternate cas.hasRetiredRoot mail.from':
+    'only sent',
   'cas.rootListDer cas.rootCrlKey cas.revokedCaCount cas.crlNextUpdateMs': 'shapes the CRLs',
   'cas.defaultPurposes profiles.keepsSubject terms.keyUsages': 'shapes a certificate',
   'terms.subject terms.hasCommonName terms.isRevocable': 'shapes a certificate',
@@ -345,7 +347,7 @@ const NOT_TRIPPED = {
   'web.method web.target command.kind command.request command.command': 'selects a handler',
   'web.sender command.sender': 'only recorded',
   'boot.node boot.replica boot.digestKey boot.primitives': 'identity, state or code',
-  'gossip.self gossip.digestKey gossip.discovery': 'identity, or whom to call',
+  'gossip.self gossip.digestKey gossip.discovery gossip.mayRejoin': 'identity, or whom to call',
   'gossip.intervalMs gossip.fanOut gossip.page gossip.bulkPage': 'paces syncs',
   'boot.limits gossip.protocol': 'only tests set it',
   'gossip.isGenuine': 'the channel and the admin route refuse such a descriptor first',
@@ -359,8 +361,7 @@ type Listed = keyof typeof CASES | Words<keyof typeof ELSEWHERE | keyof typeof N
 // The type check names an input that no table has, even an optional one, and an entry that is stale.
 ({}) satisfies Record<Exclude<Input, Listed> | Exclude<Listed, Input>, never>;
 
-const KEYS = Object.keys({ ...CASES, ...ELSEWHERE, ...NOT_TRIPPED });
-const LISTED = KEYS.flatMap((key) => key.split(' '));
+const LISTED = [CASES, ELSEWHERE, NOT_TRIPPED].flatMap(Object.keys).join(' ').split(' ');
 
 /** The members of an object, and of those of its members whose own are listed. */
 function inputsIn(prefix: string, object: object): readonly string[] {
@@ -377,26 +378,23 @@ const WARNINGS: Partial<Record<string, RegExp>> = {
   'boot.clockDoubt': /the clock jumped|clock confirmed/,
   held: /held withdrawals discarded/,
   'cas.isHeld': /intermediate revoked|held withdrawals discarded/,
-  'cas.isRevoked': /intermediate revoked/,
+  issuers: /intermediate revoked/,
 };
 
-function assertNoOtherWarnings(expected = AT_START): void {
+function assertWarnsOnly(expected = AT_START): void {
   const lines = node.lines.splice(0).filter((line) => /^(WARN|ERROR)/.test(line));
-  const others = lines.filter((line) => !AT_START.test(line) && !expected.test(line));
-  assert.equal(others, []);
+  for (const line of lines) assert.ok(AT_START.test(line) || expected.test(line), line);
 }
 
 for (const [input, check] of Object.entries(CASES)) {
-  test(`${input} trips its guard`, () =>
-    check().then(() => assertNoOtherWarnings(WARNINGS[input])));
+  test(`${input} trips its guard`, () => check().then(() => assertWarnsOnly(WARNINGS[input])));
 }
 
 test('each input of the running core has a case, another test, or a reason', () => {
   const { options } = node.server.engine.running!.node.context;
   const inputs = [...inputsIn('boot.', options), ...inputsIn('', node.server.policy)];
   assert.equal([...new Set(inputs).difference(new Set(LISTED))], []);
-  for (const name of Object.values(ELSEWHERE))
-    assert.ok(fs.existsSync(`server/features/${name}.test.ts`), `${name} must exist`);
+  for (const name of Object.values(ELSEWHERE)) fs.accessSync(`server/features/${name}.test.ts`);
 });
 
 test.run();
