@@ -17,6 +17,7 @@ import type { Input as CoreInput, NodeOptions } from '../../core/modules.ts';
 import { parseCertificate, signCertificate } from '../../io/pki/x509/certificate.ts';
 import { basicConstraintsCa, extKeyUsage } from '../../io/pki/x509/extensions.ts';
 import { encodeName } from '../../io/pki/x509/name.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { encodeJson, SigningKey } from '../../tools/rig/signing-key.ts';
 import { tomlOf } from '../config/testing/settings.ts';
 import { MailServer } from '../features/acme/validate/testing/mail-server.ts';
@@ -372,7 +373,7 @@ function inputsIn(prefix: string, object: object): readonly string[] {
   });
 }
 
-const AT_START = /"CN=(web|mail).*" is missing keyUsage|not allow TLS server .* id="mail"/;
+allowWarnings(/"CN=(web|mail).*" is missing keyUsage/, /not allow TLS server .* id="mail"/);
 const WARNINGS: Partial<Record<string, RegExp>> = {
   'cas.caaIdentities': /issuance failed .*CAA record/,
   'boot.clockDoubt': /the clock jumped|clock confirmed/,
@@ -381,13 +382,11 @@ const WARNINGS: Partial<Record<string, RegExp>> = {
   issuers: /intermediate revoked/,
 };
 
-function assertWarnsOnly(expected = AT_START): void {
-  const lines = node.lines.splice(0).filter((line) => /^(WARN|ERROR)/.test(line));
-  for (const line of lines) assert.ok(AT_START.test(line) || expected.test(line), line);
-}
-
 for (const [input, check] of Object.entries(CASES)) {
-  test(`${input} trips its guard`, () => check().then(() => assertWarnsOnly(WARNINGS[input])));
+  test(`${input} trips its guard`, () => {
+    if (WARNINGS[input]) allowWarnings(WARNINGS[input]);
+    return check();
+  });
 }
 
 test('each input of the running core has a case, another test, or a reason', () => {

@@ -6,8 +6,8 @@ import * as assert from 'uvu/assert';
 import { numbered } from '../../../core/features/issuance-log/testing/memory-tiles.ts';
 import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
 import { disconnectFrom, fakeRequest, respondTo } from '../../../io/testing/fake-http.ts';
-import { type LogView, withLog } from './endpoints.ts';
 import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { type LogView, withLog } from './endpoints.ts';
 import { ServedLog } from './testing/served-log.ts';
 
 interface Reply {

@@ -331,7 +331,8 @@ test('a login whose browser has left issues nothing', async () => {
     const metrics = await (await fetch(`${node.url}/metrics`)).text();
     return /route="login-callback".*"4(00|xx)"/.test(metrics);
   });
-  assert.is((await json(node, 'cert', 'list')).items.length, 1);
+  // The EST listener's own certificate is stored at some point after the start.
+  assert.is((await json(node, 'cert', 'list', '--name', 'jane')).items.length, 1);
 });
 
 test('a client that is registered for HTTP Basic works with client_auth_method', async () => {
