@@ -67,8 +67,8 @@ test('errors are reported before the server is contacted, or come with a fix', a
     [['operator', 'create', 'x', '--role', 'admin'], 2, /did you mean "administrator"/],
     [['operator', 'role', 'x', '--role', 'admin'], 2, /did you mean "administrator"/],
     [['operator', 'token', 'x', '--days', '1', '--remove-certificate'], 2, /only to a new token/],
-    [['operator', 'role', 'x'], 2, /--role must be one of/],
     [['operator', 'create', 'x', '--ca', 'old'], 1, /unknown CA "old"; use one of: main/],
+    [['operator', 'role', 'x'], 2, /: nothing to change; pass --role ROLE, --ca IDS or both\n$/],
     [['operator', 'create', ' x'], 1, /invalid operator name; use 1 to 64 printable/],
     [['operator', 'disable', 'nobody'], 1, /operator not found; check .*: akamu operator/],
   ];

@@ -66,8 +66,12 @@ export async function listOperators(values: OptionValues, context: Context): Pro
 export async function changeRole(values: OptionValues, context: Context): Promise<void> {
   const given = textOption(values, 'role');
   const cas = casIn(values);
-  const keepsRole = given === undefined && cas !== undefined;
-  const role = keepsRole ? undefined : requireChoice('role', given ?? '', ROLES);
+  if (given === undefined && cas === undefined)
+    throw new UsageError({
+      problem: 'nothing to change',
+      fix: 'pass --role ROLE, --ca IDS or both',
+    });
+  const role = given === undefined ? undefined : requireChoice('role', given, ROLES);
   return act(values, context, 'PUT /admin/operators/{operator}', { role, cas });
 }
 
