@@ -33,15 +33,8 @@ const MAX_BYTES = 256 * 1024 * 1024;
 const MAX_RECORDINGS = 8;
 const NAME = /^\d{8}T\d{6}Z-[0-9a-f]+\.capsule$/;
 
-/** The part of a node that the driver uses. */
-export type Steppable = Pick<Node, 'step'>;
-
 /** Creates a node. Steps made through the returned `stepper` are recorded. */
-export function recordedNode(
-  options: NodeOptions,
-  recorder: RecorderOptions,
-  nowMs: number,
-): { readonly node: Node; readonly stepper: Steppable } {
+export function recordedNode(options: NodeOptions, recorder: RecorderOptions, nowMs: number) {
   const file = open(recorder, nowMs);
   if (file === undefined) {
     const node = new Node(options);
@@ -51,7 +44,10 @@ export function recordedNode(
   const node = new Node({ ...options, primitives: listening(options.primitives, keyed) });
   const { primitives: _, ...making } = options;
   file.write({ line: 'node', format: RECORDING_FORMAT, making: withoutKeys(making) });
-  return { node, stepper: { step: (now, input) => record(file, node, keyed, now, input) } };
+  return {
+    node,
+    stepper: { step: (now: Now, input: Input) => record(file, node, keyed, now, input) },
+  };
 }
 
 function record(

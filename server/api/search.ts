@@ -6,7 +6,7 @@ import { done, type Refusal, type Result, refusal } from '../../core/runtime/res
 import { StoreError } from '../../io/store/store.ts';
 import { within } from '../../io/timeout.ts';
 import { MAX_ITEMS, PAGE_ITEMS, type Position, parseCursor } from './find.ts';
-import { badField, optionalText } from './shape.ts';
+import { badField, optionalText, type Values } from './shape.ts';
 
 /** The query parameters for pagination. */
 export const PAGING = {
@@ -29,10 +29,7 @@ export interface Paging {
   readonly limit: number;
 }
 
-export function parsePaging(query: {
-  readonly after?: string;
-  readonly limit?: number;
-}): Required<Paging> {
+export function parsePaging(query: Values<typeof PAGING>): Required<Paging> {
   const { after, limit = PAGE_ITEMS } = query;
   const position = after === undefined ? undefined : parseCursor(after);
   if (after !== undefined && position === undefined) {

@@ -35,15 +35,12 @@ export function terminal(): Prompt | undefined {
   };
 }
 
-interface Line {
-  readonly answer: string | undefined;
-  /** The line was typed before the prompt appeared. */
-  readonly isEarly: boolean;
-}
-
-/** Relies on the terminal's own line editing, and leaves unread input in its buffer. */
-function readLine(question: string, isSecret: boolean): Promise<Line> {
-  return new Promise((resolve) => {
+/**
+ * Relies on the terminal's own line editing, and leaves unread input in its buffer.
+ * `isEarly`: the line was typed before the prompt appeared.
+ */
+function readLine(question: string, isSecret: boolean) {
+  return new Promise<{ answer: string | undefined; isEarly: boolean }>((resolve) => {
     const line: number[] = [];
     let isEarly = true;
     const end = (answer: string | undefined): void => {

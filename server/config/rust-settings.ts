@@ -25,12 +25,7 @@ export function off(advice: string): RustSetting {
   return only(false, advice);
 }
 
-export interface RustDiagnostics {
-  readonly errors: readonly Diagnostic[];
-  readonly warnings: readonly Diagnostic[];
-}
-
-export function checkRustSettings(file: unknown, config: Config): RustDiagnostics {
+export function checkRustSettings(file: unknown, config: Config) {
   const [errors, warnings]: [Diagnostic[], Diagnostic[]] = [[], []];
   const sections = config.schema.parts.flatMap((part) => Object.entries(part.rustSettings ?? {}));
   for (const [section, settings] of sections) {

@@ -78,10 +78,7 @@ export function unlinkDisabled(
 }
 
 /** The page for a path, and the id in that path, still encoded. */
-export function pageAt(
-  pages: readonly ConsolePage[],
-  path: string,
-): { readonly page: ConsolePage; readonly id: string } | undefined {
+export function pageAt(pages: readonly ConsolePage[], path: string) {
   for (const each of pages) {
     if (each.path === path) return { page: each, id: '' };
     const id = each.path.endsWith('*') ? path.slice(each.path.length - 1) : '';

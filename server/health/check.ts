@@ -61,16 +61,7 @@ export interface CheckContext {
   readonly nowMs: number;
   readonly config: Config;
   readonly node: OperatorView;
-  readonly engine: Pick<
-    Engine,
-    | 'unreadyReason'
-    | 'unreadyExplanation'
-    | 'outdatedSecret'
-    | 'reason'
-    | 'isDatabaseDown'
-    | 'repeatedFailure'
-    | 'clockDoubt'
-  >;
+  readonly engine: Omit<Engine, 'answer' | 'operator'>;
   readonly secret: ClusterSecret;
   /** This node, as it is known without a database. `host` survives a change of name. */
   readonly self: { readonly name: string; readonly host: string };

@@ -73,7 +73,7 @@ test('an attestation has no probe, and is counted when it is verified', () => {
 
 test('rotations of the cluster secret count towards their limit', () => {
   const metrics = createMetrics(ALL_METRICS);
-  showSecretRotations(metrics, { generation: 3 });
+  showSecretRotations(metrics, 3);
   assert.match(metrics.render(), 'akamu_limit_usage_ratio{limit="secret_rotations"} 0.005\n');
 });
 

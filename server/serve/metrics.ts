@@ -68,7 +68,7 @@ export function exposition(
     const gossip = node?.context.gossip;
     if (gossip !== undefined) showPeers(metrics, gossip);
     if (node !== undefined) measurePruning(metrics, retentionStatus(node.context));
-    showSecretRotations(metrics, engine.secret.current);
+    showSecretRotations(metrics, engine.secret.current.generation);
     if (store !== undefined) measureStore(store.stats());
     health.measure(metrics);
     return metrics.render();

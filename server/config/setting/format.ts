@@ -23,36 +23,7 @@ export interface FormatError {
   readonly fix: string;
 }
 
-export type FormatName =
-  | 'text'
-  | 'password'
-  | 'path'
-  | 'key-location'
-  | 'operator-name'
-  | 'node-name'
-  | 'listen-address'
-  | 'base-url'
-  | 'peer-url'
-  | 'url'
-  | 'webhook-url'
-  | 'proxy-url'
-  | 'bearer-token'
-  | 'smtp-url'
-  | 'mail-address'
-  | 'database-url'
-  | 'resolver-address'
-  | 'syslog-address'
-  | 'domain'
-  | 'network'
-  | 'ca-id'
-  | 'profile-name'
-  | 'oid'
-  | 'key-identifier'
-  | 'hmac-key'
-  | 'eku'
-  | 'identifier-pattern'
-  | 'country'
-  | 'name-or-network';
+export type FormatName = keyof typeof FORMATS;
 
 type Check = (text: string) => FormatError | undefined;
 
@@ -75,7 +46,7 @@ const RESERVED_CA_IDS: ReadonlySet<string> = new Set([
   'revoke-cert',
 ]);
 
-const FORMATS: Readonly<Record<FormatName, Check>> = {
+const FORMATS = {
   text: plain(200),
   password: plain(4096),
   path,
@@ -175,7 +146,7 @@ const FORMATS: Readonly<Record<FormatName, Check>> = {
     'is not an identifier pattern',
     `use a type (${IDENTIFIER_TYPES.join(', ')}), a colon and a regular expression, such as "dns:.*\\\\.example\\\\.com"`,
   ),
-};
+} satisfies Record<string, Check>;
 
 /** Undefined when `text` has the format. */
 export function checkFormat(format: FormatName, text: string): FormatError | undefined {

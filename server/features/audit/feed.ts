@@ -5,9 +5,10 @@
 // audited (each feature's events.ts), how a sink delivers a line.
 
 import type { AuditPassage, AuditPosition } from '../../../core/features/audit/contract.ts';
-import { type AuditPage, lineHash } from '../../../core/features/audit/page.ts';
+import { lineHash } from '../../../core/features/audit/page.ts';
 import type { Fallible } from '../../../io/failure.ts';
 import { sha256 } from '../../../io/pki/crypto/primitives.ts';
+import type { ChainPart } from './queries.ts';
 
 export interface PositionedLine extends AuditPosition {
   readonly chain: string;
@@ -28,10 +29,8 @@ export interface AuditSink extends Fallible {
 }
 
 /** Reads a batch of a chain's pages, from `page` up to and including the open one. */
-export type ReadPages = (
-  chain: string,
-  page: number,
-) => Promise<{ readonly pages: readonly AuditPage[]; readonly next: number | null } | undefined>;
+export type ReadPages = (chain: string, page: number) => Promise<Pages | undefined>;
+type Pages = Pick<ChainPart, 'pages' | 'next'>;
 
 interface Standing extends AuditPosition {
   /** The database has lines that the sink has not taken yet. */

@@ -48,9 +48,7 @@ export interface AuditSearch {
 export interface AuditLine {
   readonly node: string;
   readonly line: number;
-  readonly event: { readonly at: string; readonly event: string } & {
-    readonly [name: string]: unknown;
-  };
+  readonly event: Event & { readonly at: string };
 }
 
 /** Pages per read of one chain, and the maximum per query. */
@@ -261,10 +259,8 @@ export async function findHeadless(
 }
 
 /** The newest line not yet examined, across all chains. */
-function newestOf(
-  trails: readonly Trail[],
-): { readonly trail: Trail; readonly line: Line } | undefined {
-  let newest: ReturnType<typeof newestOf>;
+function newestOf(trails: readonly Trail[]) {
+  let newest: { readonly trail: Trail; readonly line: Line } | undefined;
   for (const trail of trails) {
     if (trail.left === 0) continue;
     trail.next ??= lineAt(trail);

@@ -22,12 +22,6 @@ export interface Verdict {
   readonly faults: readonly string[];
 }
 
-export interface VerifiedCopy {
-  readonly verdicts: readonly Verdict[];
-  /** The number of syslog messages that are not audit log entries. */
-  readonly skipped: number;
-}
-
 interface Entry {
   readonly node: string;
   readonly line: number;
@@ -62,7 +56,7 @@ const SYSLOG_LINE =
 const MESSAGE_MEMBERS = ['MESSAGE', 'msg', 'message'];
 
 /** The oldest entries may be missing, because logs are rotated. Throws an OperatorError. */
-export async function verifyFile(file: string, progress?: Progress): Promise<VerifiedCopy> {
+export async function verifyFile(file: string, progress?: Progress) {
   const verifier = new CopyVerifier();
   for await (const rows of readLog(file, progress)) {
     for (const row of rows) verifier.add(row);
@@ -95,7 +89,8 @@ export class CopyVerifier {
     } else if (!this.#verifyNow(entry)) this.#defer(entry);
   }
 
-  finish(): VerifiedCopy {
+  /** `skipped` counts the syslog messages that are not audit log entries. */
+  finish(): { readonly verdicts: readonly Verdict[]; readonly skipped: number } {
     const names = [...this.#chains.keys()];
     const forked = new Set(names.filter(isFork).map(parentChain));
     const verdicts = names.map((node) => this.#verifyChain(node, forked.has(node)));

@@ -29,19 +29,11 @@ type ReadFile = (path: string) => string | undefined;
 /** `locked`: it is encrypted, and this command cannot read a password. */
 type Key = CaKey | 'missing' | 'locked' | 'in a token';
 
-export interface KeyReport {
-  /** The files that the node needs and lacks. */
-  readonly missing: readonly string[];
-  /** The encrypted keys that could not be tried. */
-  readonly locked: readonly string[];
-}
-
-/** Rejects with an OperatorError if a file is damaged, or belongs to another CA than the backup. */
-export async function checkKeys(
-  backup: Backup,
-  config: Config,
-  read: ReadFile,
-): Promise<KeyReport> {
+/**
+ * Returns the files that the node needs and lacks, and the encrypted keys that could not be tried.
+ * Rejects with an OperatorError if a file is damaged, or belongs to another CA than the backup.
+ */
+export async function checkKeys(backup: Backup, config: Config, read: ReadFile) {
   const meta = new Map(await backup.meta());
   const local = decodeMetadata(meta);
   const known = local.keyIds;

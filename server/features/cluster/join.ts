@@ -43,19 +43,7 @@ declare module '../../node/engine.ts' {
 
 export interface ClusterSide {
   readonly descriptor: NodeDescriptor;
-  readonly calls: Pick<
-    Calls,
-    | 'skewSecs'
-    | 'skewedPeers'
-    | 'clockError'
-    | 'reasons'
-    | 'isOwnUrlTaken'
-    | 'identify'
-    | 'hasCopy'
-    | 'refusesSecret'
-    | 'hasOutdatedSecret'
-    | 'restarts'
-  >;
+  readonly calls: Calls;
   /** The URL of the running copy that this node has yielded to, if any. */
   readonly duplicateUrl: string | undefined;
   readonly servesIncompleteData: () => boolean;

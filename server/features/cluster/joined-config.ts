@@ -40,17 +40,13 @@ export const LOCAL_LOG_KEY: string = `${CA_FOLDER}/${LOG_KEY_NAME}`;
 export const LOCAL_SECRET: string = `${CA_FOLDER}/${SECRET_FILE_NAME}`;
 
 /** The paths of a CA's files on this machine. */
-export function localCaPaths({ id, isDefault }: Pick<CaLocations, 'id' | 'isDefault'>): {
-  readonly [file in 'key' | 'cert' | 'root']: string;
-} {
+export function localCaPaths({ id, isDefault }: Pick<CaLocations, 'id' | 'isDefault'>) {
   const folder = isDefault ? CA_FOLDER : `${CA_FOLDER}/${id}`;
   return { key: `${folder}/key.pem`, cert: `${folder}/cert.pem`, root: `${folder}/root.pem` };
 }
 
 /** The files of each `[attestation]` setting that lists any roots. */
-export function attestationRootPaths({
-  attestationRoots,
-}: SharedSettings): readonly (readonly [setting: string, places: readonly PathMapping[]])[] {
+export function attestationRootPaths({ attestationRoots }: SharedSettings) {
   return ATTESTATION_FORMATS.flatMap((format) => {
     const mappings = (attestationRoots[format] ?? []).map((there, index) => {
       return { here: `data/attestation/${format}-${index + 1}.pem`, there };

@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import type { ProbeFailure, RejoinState } from '../../../core/features/cluster/rejoin.ts';
+import type { ProbeFailure } from '../../../core/features/cluster/rejoin.ts';
 import { errorCode } from '../../../core/lib/errors.ts';
 import { explainConnectionError } from '../../../io/connection-error.ts';
 import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
@@ -33,10 +33,7 @@ export const NO_NODE_ID: ProbeFailure = {
   isListening: true,
 };
 
-export async function findRunningNodes(
-  config: Config,
-  urls: readonly string[],
-): Promise<Pick<RejoinState, 'running' | 'failures'> & { serving: ReadonlySet<string> }> {
+export async function findRunningNodes(config: Config, urls: readonly string[]) {
   const roots = config.ca.map((ca) => caPaths(ca).rootCert).filter(existsSync);
   const ownCas = roots.map(readTlsTrust).join('');
   const client = new PeerClient(() => ({ secureContext: trustingContext(ownCas) }));

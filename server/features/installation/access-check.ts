@@ -8,6 +8,7 @@ import { adviceText } from '../../../core/lib/explanation.ts';
 import { realPathOf } from '../../../io/files/links.ts';
 import { permissionAdvice } from '../../../io/files/permission-advice.ts';
 import { shellWord } from '../../../io/printable.ts';
+import type { FileWarning } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { Violation } from '../../config/violation.ts';
 import { type Access, isMissing, requiredAccess } from './required-access.ts';
@@ -39,7 +40,7 @@ export function accessError(
   file: string,
   mode: Access['mode'],
   service: InstalledService | undefined,
-): Omit<Violation, 'paths'> | undefined {
+): FileWarning | undefined {
   if (isCredential(file) || STREAMS.test(file) || service?.isMounted(file)) return undefined;
   const isWritten = mode !== 'read';
   // A config file may be checked before it is installed with the stock unit.
@@ -72,11 +73,7 @@ export function accessError(
 }
 
 /** Advises a command only for a regular file or the service's own directory, as others may be shared. */
-function serviceDenial(
-  target: string,
-  isWritten: boolean,
-  service: InstalledService,
-): Omit<Violation, 'paths'> {
+function serviceDenial(target: string, isWritten: boolean, service: InstalledService): FileWarning {
   const cannot = `the user ${service.user} cannot`;
   const message = `${cannot} ${isWritten ? 'write to' : 'read'} ${target}`;
   const parents = [target, realPathOf(target)].flatMap(ancestorsOf);

@@ -6,6 +6,7 @@ import { resolve } from 'node:path';
 import { errorCode, errorMessage } from '../../../core/lib/errors.ts';
 import { volumeOf } from '../../../io/files/volume.ts';
 import type { Config } from '../../config/config.ts';
+import type { FileWarning } from '../../config/file-settings.ts';
 import type { Violation } from '../../config/violation.ts';
 import { readHeader } from '../../node/journal/reader.ts';
 import { journalFilesIn, type Location, ownFile } from '../../node/journal/sources.ts';
@@ -13,8 +14,6 @@ import { journalLocation } from '../ca/journal.ts';
 import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { accessError } from './access-check.ts';
 import type { InstalledService } from './systemd/installed-service.ts';
-
-type Warning = Omit<Violation, 'paths'>;
 
 /** For `akamu config check`. */
 export async function journalWarnings(
@@ -33,7 +32,7 @@ export async function journalWarnings(
 export function unitWarnings(
   { server }: Config,
   service: InstalledService | undefined,
-): readonly Warning[] {
+): readonly FileWarning[] {
   if (server.journalDir === undefined || !service?.requires(resolve(server.journalDir))) return [];
   const message = "systemd will not start the service while the journal's volume is missing";
   const fix =
@@ -60,7 +59,7 @@ async function directoryWarning(
   config: Config,
   location: Location,
   service: InstalledService | undefined,
-): Promise<Warning | undefined> {
+): Promise<FileWarning | undefined> {
   const failure = await volumeFailure(config);
   if (failure !== undefined) {
     return {

@@ -11,7 +11,6 @@ import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { journalEvent } from '../../../core/features/journal/events.ts';
 import {
   decideForgetting,
-  type Forgetting,
   type LostSelection,
   type Restored,
 } from '../../../core/features/journal/forgetting.ts';
@@ -19,7 +18,7 @@ import { revokedSerialOf } from '../../../core/features/journal/lost-certificate
 import { summarize } from '../../../core/features/journal/withdrawals.ts';
 import type { Explained } from '../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../core/modules.ts';
-import type { JournalEntries, Withdrawal } from '../../../core/runtime/journal.ts';
+import type { JournalEntries } from '../../../core/runtime/journal.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { ServerSide } from '../../api/route.ts';
 import type { Engine } from '../../node/engine.ts';
@@ -28,11 +27,6 @@ import { previewReplay } from '../../node/journal/replay.ts';
 import type { Contents } from '../../node/journal/sources.ts';
 
 type Database = Pick<Store, 'load' | 'commit'>;
-
-export interface ForgettingPlan extends Pick<Forgetting, 'entries' | 'lost'> {
-  readonly forgotten: readonly Withdrawal[];
-  readonly kept: readonly Withdrawal[];
-}
 
 export const PAGE_SERIALS = 2000;
 const REQUEST: RecordKey = { kind: 'journal.forget', id: 'request' };
@@ -70,7 +64,7 @@ export async function planForgetting(
   restored: Restored,
   selection: LostSelection,
   database: Pick<Store, 'load'>,
-): Promise<ForgettingPlan> {
+) {
   const { entries, pending, remainder, lost } = decideForgetting(SCHEMA, restored, selection);
   const remaining = await previewReplay(SCHEMA, remainder, database);
   const keptKeys = new Set(remaining.map(({ entry }) => entry));

@@ -34,11 +34,6 @@ import { caEntriesIn, fromMarker, type Marker, type MarkerEntry, type Warn } fro
 
 type Database = Pick<Store, 'load'>;
 
-export interface Converted {
-  readonly entries: readonly Draft[];
-  readonly lost: readonly LostRecord[];
-}
-
 /** Without a saved CRL, only a stored certificate can say who issued it. */
 type KnownRevocation = Omit<SerialEntry, 'ca'> & { readonly ca?: string };
 
@@ -56,7 +51,7 @@ export async function convertMarker(
   config: Config,
   database: Database,
   warn: Warn,
-): Promise<Converted> {
+): Promise<{ readonly entries: readonly Draft[]; readonly lost: readonly LostRecord[] }> {
   const revocations = await revocationEntries(knownRevocations(marker, warn), database);
   const repaired = new Set(revocations.map(({ id }) => id));
   return {

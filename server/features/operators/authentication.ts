@@ -19,7 +19,7 @@ import { Lockouts } from '../../../core/lib/lockouts.ts';
 import type { Sender } from '../../../core/lib/sender.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
 import type { Command, ResultOf, ValueOf } from '../../../core/modules.ts';
-import { done, type Refusal, refusal } from '../../../core/runtime/result.ts';
+import { done, refusal } from '../../../core/runtime/result.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { LOG_RATE } from '../../../io/peer/peer-log.ts';
 import { RateLimitedLog } from '../../../io/peer/rate-limited-log.ts';
@@ -62,6 +62,7 @@ export interface AuthenticationOptions {
   readonly sso: () => SignOnSettings | undefined;
 }
 
+type Refused = Exclude<Identified, { caller: Caller }>;
 type Known = Omit<ValueOf<'identify'>, 'cas'> & Pick<Caller, 'cas'>;
 
 /** Logged as the creator of the first operator. */
@@ -206,10 +207,7 @@ export class Authentication implements Authenticator {
     );
   }
 
-  async #ofToken(
-    message: IncomingMessage,
-    text: string,
-  ): Promise<Known | { readonly refused: Refusal } | undefined> {
+  async #ofToken(message: IncomingMessage, text: string): Promise<Known | Refused | undefined> {
     const proof = readToken(text);
     if (proof === undefined) {
       this.reportFailure(message, 'the token was malformed');
@@ -276,10 +274,7 @@ export class Authentication implements Authenticator {
     return { caller: known, cookie: this.#cookieFor(message, { ...session, usedMs: nowMs }) };
   }
 
-  async #find(
-    proof: OperatorProof,
-    isHereOnly = false,
-  ): Promise<Known | { readonly refused: Refusal } | undefined> {
+  async #find(proof: OperatorProof, isHereOnly = false): Promise<Known | Refused | undefined> {
     const answer = await this.#command({
       kind: 'identify',
       proof,
@@ -309,11 +304,7 @@ export class Authentication implements Authenticator {
   }
 }
 
-function refused(
-  code: AdminErrorCode,
-  error: string,
-  fix: string | Advice,
-): { readonly refused: Refusal } {
+function refused(code: AdminErrorCode, error: string, fix: string | Advice): Refused {
   return { refused: refusal(code, error, fix) };
 }
 

@@ -2,6 +2,7 @@
 // Invariant: no page contains a token; only the response to its creation does.
 
 import { ROLES } from '../../../core/lib/role.ts';
+import type { Infer } from '../../api/schema.ts';
 import { renderDialog, renderSelect } from '../../console/controls.ts';
 import { badge, capitalized, dateTime, day, roleName } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
@@ -9,7 +10,7 @@ import { type Html, html } from '../../console/html.ts';
 import { type ConsolePage, consolePage } from '../../console/page.ts';
 import { type Column, empty, renderTable } from '../../console/tables.ts';
 import { loginMethods, loginStatus, roleReasons, ssoIdentity } from './login-methods.ts';
-import type { Operator } from './schemas.ts';
+import type { OPERATORS, Operator } from './schemas.ts';
 
 export const OPERATOR_PAGES: readonly ConsolePage[] = [
   consolePage({
@@ -45,10 +46,7 @@ const ROLE_NOTE = html`<p class="note"><b>Auditor</b> views certificates, accoun
 <br><b>CA operations</b> also recalls certificates, revokes EAB keys and views settings.
 <br><b>Administrator</b> also manages operators, accounts, CAs and nodes.</p>`;
 
-function operatorsPage(
-  { operators }: { readonly operators: readonly Operator[] },
-  { nowMs }: Viewer,
-): Html {
+function operatorsPage({ operators }: Infer<typeof OPERATORS>, { nowMs }: Viewer): Html {
   const people = operators.filter(({ ssoIssuer }) => ssoIssuer !== undefined);
   const others = operators.filter(({ ssoIssuer }) => ssoIssuer === undefined);
   const rows = others.map((operator) => [

@@ -13,6 +13,9 @@ declare module '../../api/route.ts' {
     /** The CAs that an operator can be restricted to. */
     readonly caIds: () => readonly string[];
   }
+  interface RouteLists {
+    operator: typeof OPERATOR_ROUTES;
+  }
 }
 
 const ROLE = {
@@ -41,12 +44,6 @@ const CERTIFICATE = optionalText(
   'SHA-256 in hex',
   'SHA-256 fingerprint of a client certificate for mTLS, in hex. An empty string means none.',
 );
-
-declare module '../../api/route.ts' {
-  interface RouteLists {
-    operator: typeof OPERATOR_ROUTES;
-  }
-}
 
 export const OPERATOR_ROUTES = [
   route({

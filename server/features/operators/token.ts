@@ -3,7 +3,6 @@
 // stored.
 
 import { hash, randomBytes } from 'node:crypto';
-import type { OperatorProof } from '../../../core/features/operators/contract.ts';
 import { toId } from '../../../core/lib/id.ts';
 
 /** The lifetime of a token. With 0, it never expires. */
@@ -27,12 +26,10 @@ export function newToken(operator: string = toId(randomBytes(16))): NewToken {
 }
 
 /** Parses a token into a proof for the core; undefined if it is malformed. */
-export function readToken(
-  text: string,
-): Extract<OperatorProof, { readonly kind: 'token' }> | undefined {
+export function readToken(text: string) {
   const [, operator, secret] = TOKEN.exec(text.trim()) ?? [];
   if (operator === undefined || secret === undefined) return undefined;
-  return { kind: 'token', operator, credential: credentialOf(secret) };
+  return { kind: 'token', operator, credential: credentialOf(secret) } as const;
 }
 
 function credentialOf(secret: string): string {

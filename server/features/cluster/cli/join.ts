@@ -41,10 +41,7 @@ import { advertisedUrl } from '../options.ts';
 const USUAL_FOLDER = '/var/lib/akamu';
 /** Host names that neither ssh nor a shell can misinterpret. */
 const HOST = /^(?:[a-z0-9_][a-z0-9._-]*|\[[0-9a-f:.]+\])$/;
-export const DEFAULT_CA: ReturnType<typeof localCaPaths> = localCaPaths({
-  id: '',
-  isDefault: true,
-});
+export const DEFAULT_CA = localCaPaths({ id: '', isDefault: true });
 
 export async function joinCluster(
   url: string,

@@ -21,11 +21,7 @@ export function oddNodes(drift: SettingDrift): readonly string[] {
   return minorityOf(drift) ?? drift.nodes.map(({ node }) => node);
 }
 
-export function driftText(
-  drift: SettingDrift,
-  self: string,
-  nameOf: (node: string) => string,
-): { readonly text: string; readonly details: readonly string[] } {
+export function driftText(drift: SettingDrift, self: string, nameOf: (node: string) => string) {
   const { setting, compared, groups } = drift;
   const namesOf = (nodes: readonly string[]): string => {
     const names = nodes.map((node) => nameOf(node) + (node === self ? ' (this node)' : ''));

@@ -44,11 +44,7 @@ const HEADER = `# Created by: akamu cluster join
 `;
 
 /** The new node's config file, its parsed form, and that of the inviting node's settings. */
-export function newConfig(
-  schema: Schema,
-  { settings, urls }: Invitation,
-  host: NewHost,
-): { readonly text: string; readonly config: Config; readonly theirs: Config } {
+export function newConfig(schema: Schema, { settings, urls }: Invitation, host: NewHost) {
   const table = parseTable(settings);
   const theirs = parsed(schema, stringify({ ...table, gossip: undefined }));
   for (const [key, text] of clientAddresses(theirs)) setAt(table, [key], onHost(text, host));

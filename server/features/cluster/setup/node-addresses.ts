@@ -8,6 +8,7 @@ import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost, ownAddresses } from '../../../../io/own-addresses.ts';
 import { printable } from '../../../../io/printable.ts';
 import { hostOf } from '../../../config/peer-address.ts';
+import type { ClusterStatus, MemberStatus } from '../schemas.ts';
 
 type Lookup = (name: string) => Promise<{ readonly address: string }>;
 
@@ -17,11 +18,8 @@ export interface ResolvedHost {
 }
 
 /** The part of a cluster status that says where the nodes are. */
-export interface KnownUrls {
-  readonly node: string;
-  readonly url: string;
-  readonly members: readonly { readonly node: string; readonly url: string }[];
-  readonly aliases: { readonly [node: string]: readonly string[] };
+export interface KnownUrls extends Pick<ClusterStatus, 'node' | 'url' | 'aliases'> {
+  readonly members: readonly Pick<MemberStatus, 'node' | 'url'>[];
 }
 
 const FIX = 'list the IP addresses of the nodes with --nodes';

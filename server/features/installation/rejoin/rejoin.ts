@@ -2,11 +2,7 @@
 // Invariant: it holds the database's lock, so the node is stopped, and it changes no record.
 // Never here: when that is refused (core/features/cluster/rejoin.ts).
 
-import {
-  planRejoin,
-  type RejoinPlan,
-  type RejoinState,
-} from '../../../../core/features/cluster/rejoin.ts';
+import { planRejoin, type RejoinPlan } from '../../../../core/features/cluster/rejoin.ts';
 import { descriptorFromRecord, NODE } from '../../../../core/gossip/members/descriptor.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { addEntry, type JournalEntries } from '../../../../core/runtime/journal.ts';
@@ -98,11 +94,7 @@ export async function rejoinCluster(values: OptionValues, context: Context): Pro
   }
 }
 
-async function readNodes(
-  config: Config,
-  store: Store,
-  context: Context,
-): Promise<Pick<RejoinState, 'members' | 'removed'>> {
+async function readNodes(config: Config, store: Store, context: Context) {
   const records: JournalEntries = new Map();
   for await (const record of scanRecords(store, NODE.name)) addEntry(SCHEMA, records, record);
   // After a restore, the next start replays these removals.

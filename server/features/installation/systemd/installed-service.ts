@@ -110,10 +110,7 @@ export class InstalledService {
     return isRequiredMount || this.#words('ReadWritePaths').includes(directory);
   }
 
-  sandboxError(
-    file: string,
-    isWritten: boolean,
-  ): { readonly reason: string; readonly fix: string } | undefined {
+  sandboxError(file: string, isWritten: boolean) {
     const isBelow = (directory: string) => isWithin(join(this.#system.root, directory), file);
     for (const [setting, directories] of Object.entries(HIDDEN)) {
       if (!this.#isEnabled(setting) || !directories.some(isBelow)) continue;

@@ -53,9 +53,7 @@ export function thisSystem(): System {
 }
 
 /** Where the service keeps its parts. */
-export function servicePaths({ root }: System): {
-  readonly [name in 'config' | 'state' | 'unit' | 'program' | 'command' | 'password']: string;
-} {
+export function servicePaths({ root }: System) {
   return {
     config: join(root, 'etc/akamu/akamu.toml'),
     password: join(root, 'etc/akamu-key-password'),

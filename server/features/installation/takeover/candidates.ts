@@ -18,12 +18,6 @@ export interface Candidate extends KeyFile {
   readonly seemsLeaf?: boolean;
 }
 
-export interface Shortlist {
-  readonly keys: readonly Candidate[];
-  /** There is one key, and the operator need not confirm it. */
-  readonly isSure: boolean;
-}
-
 /** Parsing a key takes a millisecond, so of those named like a leaf, only this many are parsed. */
 const MAX_LEAF_KEYS = 500;
 
@@ -51,11 +45,8 @@ export function ownerOf(folder: Folder, pem: string, nowMs: number): OldCa | und
   return spki && findOldCa(folder, spki, nowMs);
 }
 
-export function shortlist(
-  folder: Folder,
-  candidates: readonly Candidate[],
-  nowMs: number,
-): Shortlist {
+/** `isSure`: there is one key, and the operator need not confirm it. */
+export function shortlist(folder: Folder, candidates: readonly Candidate[], nowMs: number) {
   const unknown = candidates.filter(({ ca, seemsLeaf }) => ca === undefined && !seemsLeaf);
   const owned = withoutCopies(candidates.filter(({ ca }) => ca !== undefined));
   const lowest = preferring(owned, (upper) => {

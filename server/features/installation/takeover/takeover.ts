@@ -28,7 +28,7 @@ import { warnIfGiven } from '../../../cli/server-command.ts';
 import type { Config, Schema } from '../../../config/config.ts';
 import { readConfig } from '../../../config/read.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
-import { type Answers, starterConfig } from '../../../config/starter.ts';
+import { starterConfig } from '../../../config/starter.ts';
 import { hostOf } from '../../ca/addresses.ts';
 import { clusterSecretFile } from '../../ca/settings/cas.ts';
 import { interview, providePassword } from '../interview.ts';
@@ -96,11 +96,7 @@ export async function takeOver(
   context.stderr(describeNextSteps({ folder, found, answers, config, file, nowMs }));
 }
 
-function settingsOf(
-  { ca, key }: SigningKey,
-  file: ConfigFile,
-  defaults: Config,
-): NonNullable<Answers['takenOver']> {
+function settingsOf({ ca, key }: SigningKey, file: ConfigFile, defaults: Config) {
   const subject = subjectParts(new X509Certificate(ca.certificate.der));
   // A value that its setting would reject is omitted. That does not change the certificate.
   const names = NAME_SETTINGS.flatMap(([setting, type, format]) => {
