@@ -6,6 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import { notReady } from '../../core/admin/errors.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { type Explanation, explanationText } from '../../core/lib/explanation.ts';
+import { parseJson } from '../../core/lib/json.ts';
 import { type Refusal, refusal } from '../../core/runtime/result.ts';
 import { Intake } from '../../io/peer/intake.ts';
 import { describeCaller, describeSender } from '../http/client-address.ts';
@@ -266,9 +267,7 @@ function decode(text: string): string {
 }
 
 function parse(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(bytes).toString('utf8'));
-  } catch {
-    throw new BadRequest('the request body is not valid JSON', 'send a JSON object');
-  }
+  const json = parseJson(Buffer.from(bytes).toString('utf8'));
+  if (json !== undefined) return json;
+  throw new BadRequest('the request body is not valid JSON', 'send a JSON object');
 }

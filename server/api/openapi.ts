@@ -150,17 +150,9 @@ function objectOf(shape: Shape): object {
 function schemaOf(member: Member): object {
   switch (member.type) {
     case 'text':
-      return {
-        type: 'string',
-        ...(member.choices && { enum: member.choices }),
-        ...(member.maxLength !== undefined && { maxLength: member.maxLength }),
-      };
+      return { type: 'string', enum: member.choices, maxLength: member.maxLength };
     case 'integer':
-      return {
-        type: 'integer',
-        ...(member.min !== undefined && { minimum: member.min }),
-        ...(member.max !== undefined && { maximum: member.max }),
-      };
+      return { type: 'integer', minimum: member.min, maximum: member.max };
     case 'flag':
       return { type: 'boolean' };
     case 'texts':

@@ -84,7 +84,7 @@ for (const shell of Object.keys(SHELLS) as Shell[]) {
 test('an unknown shell is rejected with a list of the supported ones', async () => {
   const { code, out, err } = await runCommand(['completion', 'bsh']);
   assert.equal([code, out], [2, '']);
-  assert.match(err, 'unknown shell "bsh"; did you mean bash?');
+  assert.match(err, 'unknown shell "bsh"; use bash, zsh or fish');
 });
 
 test.run();

@@ -2,29 +2,25 @@
 // Invariant: it is generated from the command table, so it offers what the parser accepts.
 // Never here: shell syntax (shells.ts).
 
-import { nearest } from '../../core/lib/suggest.ts';
+import { ownValue } from '../../core/lib/json.ts';
 import { quote } from '../../io/printable.ts';
 import { type Command, commandsBelow, nextWords, UsageError } from './command.ts';
 import { GLOBAL_OPTIONS } from './options.ts';
-import { type CompletionPoint, SHELLS, type Shell } from './shells.ts';
+import { type CompletionPoint, SHELLS } from './shells.ts';
 
 /** Takes the table lazily, because the table contains this handler. */
 export function printCompletion(commands: () => readonly Command[]): Command['run'] {
   return async (values, context) => {
     const name = String(values.get('SHELL'));
-    if (!Object.hasOwn(SHELLS, name)) {
-      const close = nearest(name, Object.keys(SHELLS));
-      const problem = `unknown shell ${quote(name)}`;
-      const known = `Supported shells: ${Object.keys(SHELLS).join(', ')}`;
-      throw new UsageError(
-        close === undefined
-          ? `${problem}. ${known}`
-          : { problem, fix: `did you mean ${close}? ${known}` },
-      );
-    }
+    const render = ownValue(SHELLS, name);
+    if (render === undefined)
+      throw new UsageError({
+        problem: `unknown shell ${quote(name)}`,
+        fix: 'use bash, zsh or fish',
+      });
     const { options } = await context.simulator();
     const full = commands().map((each) => (each.readsItself ? { ...each, options } : each));
-    context.print(SHELLS[name as Shell](completionPoints(full)));
+    context.print(render(completionPoints(full)));
   };
 }
 

@@ -19,9 +19,7 @@ export const CONFIG: Option = {
 
 /** For commands that call the running local server. */
 export const SERVER_CONFIG: Option = {
-  name: 'config',
-  short: 'c',
-  value: 'FILE',
+  ...CONFIG,
   doc: "The server's config file. Default: ./akamu.toml, or that of the installed service.",
 };
 
@@ -72,9 +70,7 @@ export const LIMIT: Option = {
 export const FORCE: Option = { name: 'force', doc: 'Overwrite the file if it exists.' };
 
 export const NEW_CONFIG: Option = {
-  name: 'config',
-  short: 'c',
-  value: 'FILE',
+  ...CONFIG,
   writes: 'always',
   doc: 'Config file to create. Default: ./akamu.toml.',
 };

@@ -12,10 +12,10 @@ import { SERVER_OPTIONS } from './options.ts';
 
 export interface Remote {
   /** Absent for the local node. */
-  readonly url?: URL;
-  readonly token?: string;
+  readonly url?: URL | undefined;
+  readonly token?: string | undefined;
   /** The PEM certificate to verify the node against. Default: the system trust store. */
-  readonly root?: string;
+  readonly root?: string | undefined;
 }
 
 /** Reads these settings from the options and the environment. Throws an OperatorError. */
@@ -32,11 +32,7 @@ export function readRemoteOptions(values: OptionValues, env: Context['env']): Re
       command: 'akamu operator create NAME --role ROLE',
     });
   }
-  return {
-    ...(url !== undefined && { url }),
-    ...(token !== undefined && { token: token.trim() }),
-    ...(root !== undefined && { root: readTlsTrust(root) }),
-  };
+  return { url, token: token?.trim(), root: root === undefined ? undefined : readTlsTrust(root) };
 }
 
 /** Whether --server or AKAMU_SERVER selects the command's node, so that no config file does. */

@@ -14,14 +14,7 @@ export interface CompletionPoint {
   readonly options: readonly Option[];
 }
 
-export type Shell = 'bash' | 'zsh' | 'fish';
-
-export const SHELLS: { readonly [name in Shell]: (points: readonly CompletionPoint[]) => string } =
-  {
-    bash,
-    zsh,
-    fish,
-  };
+export const SHELLS = { bash, zsh, fish };
 
 function bash(points: readonly CompletionPoint[]): string {
   const cases = points.map(({ called, next, takesFile, options }) => {

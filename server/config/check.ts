@@ -7,7 +7,7 @@ import { isJsonObject } from '../../core/lib/json.ts';
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/printable.ts';
 import { isSecret } from './secrets.ts';
-import { checkFormat } from './setting/format.ts';
+import { checkFormat, type FormatName } from './setting/format.ts';
 import type { Leaf } from './setting/setting.ts';
 
 export interface ValueError {
@@ -23,24 +23,19 @@ export interface ValueError {
 export function checkValue(name: string, setting: Leaf, value: unknown): readonly ValueError[] {
   switch (setting.type) {
     case 'text':
-      return checkText(name, setting.format, value, []);
+      return checkText(name, setting.format, value);
     case 'integer':
       return checkInteger(name, setting, value);
     case 'flag':
       return typeof value === 'boolean' ? [] : [wrongType(name, 'true or false', value)];
     case 'choice':
-      return checkChoice(name, setting.values, value, []);
+      return checkChoice(name, setting.values, value);
     case 'texts':
-      if (setting.orSingle && typeof value === 'string') {
-        return checkText(name, setting.format, value, []);
-      }
-      return checkList(name, setting, value, (element, at) =>
-        checkText(name, setting.format, element, at),
-      );
+      if (setting.orSingle && typeof value === 'string')
+        return checkText(name, setting.format, value);
+      return checkList(name, setting, value, (each) => checkText(name, setting.format, each));
     case 'choices':
-      return checkList(name, setting, value, (element, at) =>
-        checkChoice(name, setting.values, element, at),
-      );
+      return checkList(name, setting, value, (each) => checkChoice(name, setting.values, each));
     case 'text-map':
       return checkTextMap(name, setting, value);
   }
@@ -60,26 +55,21 @@ export function tomlType(value: unknown): string {
   return 'a number';
 }
 
-function wrongType(
-  name: string,
-  wanted: string,
-  value: unknown,
-  within: readonly (string | number)[] = [],
-): ValueError {
+function wrongType(name: string, wanted: string, value: unknown): ValueError {
   const message = `${quoteName(name)} must be ${wanted}, not ${tomlType(value)}`;
-  return { within, message, fix: `use ${wanted}` };
+  return { within: [], message, fix: `use ${wanted}` };
 }
 
-function checkText(
-  name: string,
-  format: Extract<Leaf, { type: 'text' }>['format'],
-  value: unknown,
-  within: readonly (string | number)[],
-): readonly ValueError[] {
-  if (typeof value !== 'string') return [wrongType(name, 'a quoted string', value, within)];
+/** The errors of an element, as those of its list or map. */
+function inside(index: string | number, errors: readonly ValueError[]): readonly ValueError[] {
+  return errors.map((error) => ({ ...error, within: [index, ...error.within] }));
+}
+
+function checkText(name: string, format: FormatName, value: unknown): readonly ValueError[] {
+  if (typeof value !== 'string') return [wrongType(name, 'a quoted string', value)];
   const problem = checkFormat(format, value);
   if (problem === undefined) return [];
-  return [{ within, message: `${quoteName(name)} ${problem.message}`, fix: problem.fix }];
+  return [{ within: [], message: `${quoteName(name)} ${problem.message}`, fix: problem.fix }];
 }
 
 function checkInteger(
@@ -99,34 +89,29 @@ function checkInteger(
   return [{ within: [], message, fix: `use a whole number${counted} from ${min} to ${max}` }];
 }
 
-function checkChoice(
-  name: string,
-  values: readonly string[],
-  value: unknown,
-  within: readonly (string | number)[],
-): readonly ValueError[] {
-  if (typeof value !== 'string') return [wrongType(name, 'a quoted string', value, within)];
+function checkChoice(name: string, values: readonly string[], value: unknown): ValueError[] {
+  if (typeof value !== 'string') return [wrongType(name, 'a quoted string', value)];
   if (values.includes(value)) return [];
   const close = nearest(value, values);
   const all = values.map((choice) => `"${choice}"`).join(', ');
   const fix = close === undefined ? `use one of ${all}` : `did you mean "${close}"? (${all})`;
-  return [{ within, message: `${quoteName(name)} cannot be ${quote(value)}`, fix }];
+  return [{ within: [], message: `${quoteName(name)} cannot be ${quote(value)}`, fix }];
 }
 
 function checkList(
   name: string,
   setting: { readonly min: number; readonly max?: number; readonly values?: readonly string[] },
   value: unknown,
-  checkElement: (element: unknown, at: readonly (string | number)[]) => readonly ValueError[],
+  checkElement: (element: unknown) => readonly ValueError[],
 ): readonly ValueError[] {
   if (!Array.isArray(value)) {
     const error = wrongType(name, 'an array of strings', value);
     const isPlain = typeof value === 'string' && /^[^"\\]{1,80}$/.test(value);
-    const isElement = isPlain && checkElement(value, []).length === 0;
+    const isElement = isPlain && checkElement(value).length === 0;
     return [isElement ? { ...error, fix: `use [${quote(value)}]` } : error];
   }
   const max = setting.max ?? setting.values?.length ?? 0;
-  const errors = value.flatMap((element: unknown, index) => checkElement(element, [index]));
+  const errors = value.flatMap((element: unknown, index) => inside(index, checkElement(element)));
   if (value.length < setting.min || value.length > max) {
     const message = `${quoteName(name)} has ${value.length} elements`;
     return [...errors, { within: [], message, fix: `list ${setting.min} to ${max} elements` }];
@@ -154,17 +139,14 @@ function checkTextMap(
       const message = `${quote(key)} ${problem.message}`;
       return [{ within: [key], at: 'key', message, fix: problem.fix }];
     }
-    if (Array.isArray(text) && setting.maxListed) {
-      const errors = checkList(key, { min: 1, max: setting.maxListed }, text, (element, at) =>
-        checkText(key, setting.format, element, at),
-      );
-      return errors.map((error) => ({ ...error, within: [key, ...error.within] }));
-    }
-    if (!isTable(text)) return checkText(key, setting.format, text, [key]);
+    const checkEntry = (each: unknown) => checkText(key, setting.format, each);
+    if (Array.isArray(text) && setting.maxListed)
+      return inside(key, checkList(key, { min: 1, max: setting.maxListed }, text, checkEntry));
+    if (!isTable(text)) return inside(key, checkEntry(text));
     // A table names the source of a secret, which the reader checks.
     if (isSecret(setting)) return [];
     const fix = 'if the name has dots, put it in quotes, as in "a.b" = "text"';
-    return [{ ...wrongType(key, 'a quoted string', text, [key]), fix }];
+    return [{ ...wrongType(key, 'a quoted string', text), within: [key], fix }];
   });
 }
 

@@ -31,6 +31,11 @@ export function violation(
   return [{ paths, message, fix }];
 }
 
+/** The paths of several settings of one section. */
+export function pathsIn(section: string, ...keys: readonly string[]): readonly Path[] {
+  return keys.map((key) => [section, key]);
+}
+
 /** Two settings that must be set together or not at all. */
 export function requiredTogether(
   section: Path,
@@ -40,16 +45,10 @@ export function requiredTogether(
   rightValue: unknown,
 ): readonly Violation[] {
   if ((leftValue === undefined) === (rightValue === undefined)) return [];
-  const missing = leftValue === undefined ? left : right;
-  const given = leftValue === undefined ? right : left;
-  return violation(
-    [
-      [...section, given],
-      [...section, missing],
-    ],
-    `${given} is set without ${missing}`,
-    `add ${missing}, or remove ${given}`,
-  );
+  const [given, missing] = leftValue === undefined ? [right, left] : [left, right];
+  const paths = [given, missing].map((key) => [...section, key]);
+  const fix = `add ${missing}, or remove ${given}`;
+  return violation(paths, `${given} is set without ${missing}`, fix);
 }
 
 /** Settings in `section` that `cause` depends on. `subject` starts the message. */
@@ -62,6 +61,6 @@ export function required(
   const missing = Object.keys(values).filter((key) => values[key] === undefined);
   if (missing.length === 0) return [];
   const names = missing.join(' and ');
-  const paths = [cause, ...missing].map((key) => [section, key]);
+  const paths = pathsIn(section, cause, ...missing);
   return violation(paths, `${subject} also need ${names}`, `set ${names} in [${section}]`);
 }

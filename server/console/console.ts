@@ -149,30 +149,25 @@ export function backOf(path: string | null): string {
 }
 
 export function document(status: number, page: Html): WebResponse {
-  const headers = [
-    ['Content-Type', 'text/html; charset=utf-8'],
-    ['Cache-Control', 'no-store'],
-    ...COMMON,
-  ] as const;
-  return { status, headers, body: page.markup, route: 'admin' };
+  return response(status, 'text/html', page.markup, ['Cache-Control', 'no-store']);
 }
 
 function file(type: string, body: string): WebResponse {
-  const headers = [
-    ['Content-Type', `${type}; charset=utf-8`],
-    ['Cache-Control', 'no-cache'],
-    ['ETag', `"${hash('sha256', body, 'base64url').slice(0, 22)}"`],
-    ...COMMON,
-  ] as const;
-  return { status: 200, headers, body, route: 'admin' };
+  const tag = `"${hash('sha256', body, 'base64url').slice(0, 22)}"`;
+  return response(200, type, body, ['Cache-Control', 'no-cache'], ['ETag', tag]);
 }
 
-const COMMON = [
-  ['Content-Security-Policy', CONSOLE_POLICY],
-  ['X-Content-Type-Options', 'nosniff'],
-  ['Referrer-Policy', 'same-origin'],
-  ['Cross-Origin-Opener-Policy', 'same-origin'],
-] as const;
+function response(status: number, type: string, body: string, ...more: WebResponse['headers']) {
+  const headers = [
+    ['Content-Type', `${type}; charset=utf-8`],
+    ...more,
+    ['Content-Security-Policy', CONSOLE_POLICY],
+    ['X-Content-Type-Options', 'nosniff'],
+    ['Referrer-Policy', 'same-origin'],
+    ['Cross-Origin-Opener-Policy', 'same-origin'],
+  ] as const;
+  return { status, headers, body, route: 'admin' } as const;
+}
 
 /** A standalone image, which inherits no colour from the page. */
 function iconOf({ markup }: Html): string {

@@ -32,15 +32,8 @@ export function failureFindings<Code extends string>(
 ): readonly Finding<Code>[] {
   return components
     .flatMap(({ failures }) => failures)
-    .map(({ action, reason, fix, command }) => {
+    .map(({ action, reason, ...advice }) => {
       const message = `Node ${nodeName} cannot ${action}`;
-      return {
-        code,
-        subject: action,
-        message,
-        details: [reason],
-        fix,
-        ...(command && { command }),
-      };
+      return { code, subject: action, message, details: [reason], ...advice };
     });
 }

@@ -24,7 +24,6 @@ export class Slots {
 
   /** This node's instance of the class, which is created on first use. */
   get<T>(type: new () => T): T {
-    if (!this.#instances.has(type)) this.#instances.set(type, new type());
-    return this.#instances.get(type) as T;
+    return this.#instances.getOrInsertComputed(type, () => new type()) as T;
   }
 }

@@ -11,7 +11,7 @@ import { METRICS_CONTENT_TYPE, type Metrics } from '../../io/metrics.ts';
 import { Intake } from '../../io/peer/intake.ts';
 import { GOSSIP_PATHS, type GossipPathName, isPeerPath } from '../../io/peer/paths.ts';
 import { PeerLog } from '../../io/peer/peer-log.ts';
-import { type Answer, rendered } from '../api/answer.ts';
+import { type Answer, rendered, withHeader } from '../api/answer.ts';
 import { isOverLoopback } from '../api/caller.ts';
 import { OperatorRoutes } from '../api/handler.ts';
 import type { Refusals } from '../api/refusals.ts';
@@ -127,8 +127,8 @@ export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): Adm
 
 function wrongMethod(methods: readonly string[]): WebResponse {
   const fix = `use ${methods.join(' or ')}`;
-  const response = toResponse(refusal('method_not_allowed', 'method not allowed', fix));
-  return { ...response, headers: [...response.headers, ['Allow', methods.join(', ')]] };
+  const refused = refusal('method_not_allowed', 'method not allowed', fix);
+  return withHeader(refused, 'Allow', methods.join(', '));
 }
 
 const FAILED = refusal('internal_error', 'internal server error', "check the node's log");

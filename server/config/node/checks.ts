@@ -5,30 +5,21 @@ import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import { quote } from '../../../io/printable.ts';
 import { enforcesTls } from '../../../io/store/database-url.ts';
 import type { Config } from '../config.ts';
-import { requiredTogether, type Violation, violation } from '../violation.ts';
+import { pathsIn, requiredTogether, type Violation, violation } from '../violation.ts';
 import { servesTls } from './client-listeners.ts';
 
 const PASSTHROUGH =
   'a proxy that passes TLS through needs trusted_proxies and proxy_protocol (see docs/topics/proxies.md)';
 
-export function listenerErrors({
-  listenAddr,
-  caListenAddr,
-  estListenAddr,
-  admin,
-  gossip,
-}: Config): readonly Violation[] {
+export function listenerErrors(config: Config): readonly Violation[] {
+  const { listenAddr, caListenAddr, estListenAddr, admin, gossip } = config;
   const all = [
     { what: 'the ACME listener', path: ['listen_addr'], text: listenAddr },
     { what: 'the admin listener', path: ['admin', 'listen_addr'], text: admin.listenAddr },
-    { what: 'the plain HTTP listener', path: ['ca_listen_addr'], text: caListenAddr ?? '' },
-    { what: 'the EST listener', path: ['est_listen_addr'], text: estListenAddr ?? '' },
-    {
-      what: 'the gossip listener',
-      path: ['gossip', 'listen_addr'],
-      text: gossip?.listenAddr ?? '',
-    },
-  ].map((listener) => ({ ...listener, address: parseListenAddress(listener.text) }));
+    { what: 'the plain HTTP listener', path: ['ca_listen_addr'], text: caListenAddr },
+    { what: 'the EST listener', path: ['est_listen_addr'], text: estListenAddr },
+    { what: 'the gossip listener', path: ['gossip', 'listen_addr'], text: gossip?.listenAddr },
+  ].map((listener) => ({ ...listener, address: parseListenAddress(listener.text ?? '') }));
   return all.flatMap(({ what, path, address }, index) =>
     all.slice(0, index).flatMap((other) => {
       if (!address || !other.address || !collide(other.address, address)) return [];
@@ -76,12 +67,7 @@ export function serverTlsErrors(config: Config): readonly Violation[] {
     : (tls.certFile ?? tls.keyFile ?? tls.clientAuth);
   if (!tls.enabled && unused !== undefined) {
     found.push({
-      paths: [
-        ['tls', 'enabled'],
-        ['tls', 'cert_file'],
-        ['tls', 'key_file'],
-        ['tls', 'client_auth'],
-      ],
+      paths: pathsIn('tls', 'enabled', 'cert_file', 'key_file', 'client_auth'),
       message: '[tls] is disabled, but certificates are configured',
       fix: 'set enabled = true, or remove cert_file, key_file and client_auth',
     });
@@ -100,10 +86,7 @@ export function databaseErrors({
   const { kind } = target;
   if (!isServer(target) && maxConnections !== 1) {
     return violation(
-      [
-        ['database', 'max_connections'],
-        ['database', 'url'],
-      ],
+      pathsIn('database', 'max_connections', 'url'),
       'SQLite supports only one connection',
       'set max_connections = 1, or remove it',
     );
@@ -111,10 +94,7 @@ export function databaseErrors({
   if (!isServer(target) || !requireTls || enforcesTls(target)) return [];
   const parameter = kind === 'postgres' ? 'sslmode=verify-full' : 'ssl-mode=VERIFY_IDENTITY';
   return violation(
-    [
-      ['database', 'url'],
-      ['database', 'require_tls'],
-    ],
+    pathsIn('database', 'url', 'require_tls'),
     'require_tls is on, but the URL does not enforce TLS',
     `add the parameter ${parameter} to the URL`,
   );

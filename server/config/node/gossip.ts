@@ -6,7 +6,7 @@ import type { Config, Reload } from '../config.ts';
 import type { Path } from '../locate.ts';
 import { hostOf, sharesAdminPort } from '../peer-address.ts';
 import type { SettingTable, Values } from '../setting/setting.ts';
-import { type Violation, violation } from '../violation.ts';
+import { pathsIn, type Violation, violation } from '../violation.ts';
 
 /** A lease must survive one failed gossip round. */
 const MIN_ROUNDS_PER_LEASE = 2;
@@ -190,20 +190,14 @@ export function gossipErrors({ gossip: settings, baseUrl, admin }: Config): read
   const found: Violation[] = [...reachability(settings, admin)];
   if (ownershipTtlSecs < MIN_ROUNDS_PER_LEASE * intervalSecs) {
     found.push({
-      paths: [
-        ['gossip', 'ownership_ttl_secs'],
-        ['gossip', 'interval_secs'],
-      ],
+      paths: pathsIn('gossip', 'ownership_ttl_secs', 'interval_secs'),
       message: 'leases would expire before other nodes see them renewed',
       fix: `set ownership_ttl_secs to at least ${MIN_ROUNDS_PER_LEASE * intervalSecs}`,
     });
   }
   if (tombstoneTtlSecs < ownershipTtlSecs) {
     found.push({
-      paths: [
-        ['gossip', 'tombstone_ttl_secs'],
-        ['gossip', 'ownership_ttl_secs'],
-      ],
+      paths: pathsIn('gossip', 'tombstone_ttl_secs', 'ownership_ttl_secs'),
       message: 'tombstones would be collected before leases expire',
       fix: `set tombstone_ttl_secs to at least ${ownershipTtlSecs}`,
     });

@@ -2,7 +2,7 @@
 // Invariant: it sends only what the preview held. What is left stays in the browser's storage until
 // it is done or dismissed, because a request can be repeated.
 
-import { element, type Json, send } from './controls.ts';
+import { box, element, type Json, send } from './controls.ts';
 
 /** `data-batch` has one as JSON. */
 interface Batch {
@@ -68,11 +68,11 @@ async function run(notice: HTMLElement, key: string, batch: Batch): Promise<void
     batch.bodies = [...left];
     localStorage.setItem(key, JSON.stringify(batch));
   };
-  const bar = Object.assign(element('progress', ''), { max: batch.total, value: batch.done });
+  const bar = element('progress', '', { max: batch.total, value: batch.done });
   const label = element('label', countText(batch));
   label.prepend(bar);
   let isStopped = false;
-  const stop = Object.assign(element('button', 'Stop'), { onclick: () => (isStopped = true) });
+  const stop = element('button', 'Stop', { onclick: () => (isStopped = true) });
   notice.replaceChildren(
     label,
     element('p', 'If you stop or leave this page, you can continue later.'),
@@ -111,7 +111,7 @@ async function run(notice: HTMLElement, key: string, batch: Batch): Promise<void
   else finish(notice, key, batch);
   notice.className = left.size + problems.size === 0 ? 'notice done' : 'notice warn';
   for (const problem of problems)
-    notice.lastChild!.before(Object.assign(element('p', problem), { className: 'sentence' }));
+    notice.lastChild!.before(element('p', problem, { className: 'sentence' }));
   notice.focus();
 }
 
@@ -143,12 +143,9 @@ function countText({ done, total, outcome }: Batch): string {
 }
 
 function actions({ link: [text, href] }: Batch, ...controls: readonly HTMLElement[]): HTMLElement {
-  const row = Object.assign(element('div', ''), { className: 'acts' });
-  row.append(...controls, Object.assign(element('a', text), { href, className: 'button' }));
-  return row;
+  return box('acts', ...controls, element('a', text, { href, className: 'button' }));
 }
 
 function addNotice(): HTMLElement {
-  const notice = Object.assign(element('div', ''), { className: 'notice warn', tabIndex: -1 });
-  return region!.appendChild(notice);
+  return region!.appendChild(element('div', '', { className: 'notice warn', tabIndex: -1 }));
 }

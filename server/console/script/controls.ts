@@ -159,9 +159,7 @@ function succeed(source: HTMLElement, answer: Json): void {
   // A form's hidden text is about its result.
   for (const each of source.querySelectorAll('label, p, .acts')) each.toggleAttribute('hidden');
   const names = Object.keys(SHOWN).filter((name) => typeof answer[name] === 'string');
-  const done = element('button', 'Done');
-  done.type = 'button';
-  done.className = 'strong';
+  const done = element('button', 'Done', { type: 'button', className: 'strong' });
   const dialog = source.closest('dialog');
   let hasUnsavedKey = 'keyPem' in answer || 'pkcs12' in answer;
   // The key's link is the first.
@@ -173,22 +171,15 @@ function succeed(source: HTMLElement, answer: Json): void {
   };
   done.addEventListener('click', finish);
   dialog?.addEventListener('close', finish);
-  const buttons = element('div', '');
-  buttons.className = 'acts';
-  buttons.append(done);
-  const files = element('div', '');
-  files.className = 'acts';
-  files.append(...links);
   output?.replaceChildren(
     ...(links.length > 0
-      ? [...renderDetails(answer), element('p', 'Download:'), files]
+      ? [...renderDetails(answer), element('p', 'Download:'), box('acts', ...links)]
       : renderWarnings(answer)),
     ...names.flatMap((name) => {
-      const value = element('pre', String(answer[name]));
-      value.tabIndex = 0;
+      const value = element('pre', String(answer[name]), { tabIndex: 0 });
       return [element('p', SHOWN[name]!), withCopyButton(value, 'snippet', SHOWN[name]!)];
     }),
-    buttons,
+    box('acts', done),
   );
   (links[0] ?? done).focus();
 }
@@ -208,9 +199,7 @@ function renderDetails(answer: Json): readonly HTMLElement[] {
 
 function renderWarnings(answer: Json): readonly HTMLElement[] {
   return ((answer['warnings'] ?? []) as readonly Json[]).map(({ message, fix }) => {
-    const warning = element('p', `Warning: ${message}${fix ? `; ${fix}` : ''}.`);
-    warning.className = 'caution';
-    return warning;
+    return element('p', `Warning: ${message}${fix ? `; ${fix}` : ''}.`, { className: 'caution' });
   });
 }
 
@@ -220,11 +209,9 @@ function linksIn(answer: Json): readonly HTMLElement[] {
   return FILES.flatMap(([member, title, ending]) => {
     const content = answer[member];
     if (typeof content !== 'string') return [];
-    const link = element('a', title);
-    link.className = 'button';
-    link.download = String(name).replace(/[^\p{L}\d.@-]/gu, '_') + ending;
-    link.href = `data:application/octet-stream;base64,${member === 'pkcs12' ? content : btoa(content)}`;
-    return [link];
+    const download = String(name).replace(/[^\p{L}\d.@-]/gu, '_') + ending;
+    const href = `data:application/octet-stream;base64,${member === 'pkcs12' ? content : btoa(content)}`;
+    return element('a', title, { className: 'button', download, href });
   });
 }
 
@@ -241,16 +228,10 @@ async function load({ files, form, dataset }: HTMLInputElement): Promise<void> {
 
 /** Like `copyable` in controls.ts, for text from a response. */
 function withCopyButton(shown: HTMLElement, className: string, what: string): HTMLElement {
-  const button = element('button', 'Copy');
-  button.type = 'button';
-  button.className = 'small';
-  button.ariaLabel = `Copy ${what}`;
-  button.ariaLive = 'polite';
+  const labels = { ariaLabel: `Copy ${what}`, ariaLive: 'polite' };
+  const button = element('button', 'Copy', { type: 'button', className: 'small', ...labels });
   button.dataset['copy'] = shown.textContent;
-  const box = element('div', '');
-  box.className = className;
-  box.append(shown, button);
-  return box;
+  return box(className, shown, button);
 }
 
 /** The button reports the outcome for a moment, during which it has `data-reporting`. */
@@ -367,8 +348,14 @@ function showAlert(source: HTMLElement, text: string, command?: string): void {
 export function element<K extends keyof HTMLElementTagNameMap>(
   tag: K,
   text: string,
+  properties: Partial<HTMLElementTagNameMap[K]> = {},
 ): HTMLElementTagNameMap[K] {
-  const node = document.createElement(tag);
-  node.textContent = text;
+  return Object.assign(document.createElement(tag), { textContent: text }, properties);
+}
+
+/** A `div` of this class. */
+export function box(className: string, ...children: readonly HTMLElement[]): HTMLElement {
+  const node = element('div', '', { className });
+  node.append(...children);
   return node;
 }

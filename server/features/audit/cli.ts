@@ -5,8 +5,7 @@
 import { isFork } from '../../../core/features/audit/page.ts';
 import type { NodeNames } from '../../../core/gossip/contract.ts';
 import { plainJson, printable, truncateList, wrap } from '../../../io/printable.ts';
-import type { Page } from '../../api/find.ts';
-import { callRoute } from '../../cli/admin-client.ts';
+import { MAX_ITEMS } from '../../api/find.ts';
 import {
   type Context,
   EXIT,
@@ -19,6 +18,7 @@ import {
 import { splitPhrase, wrapLine } from '../../cli/layout.ts';
 import { withProgress } from '../../cli/progress.ts';
 import { readRouteOptions } from '../../cli/route-options.ts';
+import { fetchPages } from '../../cli/search-results.ts';
 import { findServer, warnIfGiven } from '../../cli/server-command.ts';
 import { downloadChain, fetchNodeNames, listChains, resolveNodeId } from './download.ts';
 import { chainLabel, withNodeNames, writerName } from './node-names.ts';
@@ -29,7 +29,6 @@ import { verifyChains } from './verify-chain.ts';
 import { type Verdict, verifyFile } from './verify-copy.ts';
 
 const MAX_SHOWN_ERRORS = 10;
-const PAGE = 200;
 const LINES = 50;
 const INDENT = '    ';
 
@@ -42,7 +41,6 @@ export async function showAudit(values: OptionValues, context: Context): Promise
   const node = textOption(values, 'node');
   const query = {
     ...readRouteOptions(AUDIT_FILTERS, values),
-    limit: Math.min(limit, PAGE),
     text: textOption(values, 'text')?.split(' '),
     node: node && (await resolveNodeId(config, node)),
   };
@@ -53,23 +51,16 @@ export async function showAudit(values: OptionValues, context: Context): Promise
   let waiting: AuditLine[] = [];
   let left = limit;
   let isMore = false;
-  for (let after: string | null | undefined; after !== null && left > 0 && context.isRead();) {
-    const page: Page<AuditLine> = await callRoute(
-      config,
-      'GET /admin/audit',
-      { ...query, after },
-      'items',
-    );
-    const items = page.items.slice(0, left);
+  for await (const { items, next } of fetchPages(config, 'GET /admin/audit', query, limit)) {
     if (values.has('json')) for (const item of items) context.print(`${plainJson(item)}\n`);
     else {
       // The oldest entries wait for the next page, which may have newer ones.
       waiting = newestFirst([...waiting, ...items]);
-      print(waiting.splice(0, waiting.length - PAGE));
+      print(waiting.splice(0, waiting.length - MAX_ITEMS));
     }
     left -= items.length;
-    after = page.next;
-    isMore = after !== null || items.length < page.items.length;
+    isMore = next !== null;
+    if (!context.isRead()) break;
   }
   print(waiting);
   if (left === limit && !values.has('json')) {

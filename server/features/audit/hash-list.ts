@@ -22,12 +22,11 @@ export class HashList {
   }
 
   set(line: number, hash: string): void {
-    const index = Math.floor(line / BLOCK_LINES);
-    if (!this.#blocks.has(index)) {
+    const block = this.#blocks.getOrInsertComputed(Math.floor(line / BLOCK_LINES), () => {
       this.#reserve(BLOCK_LINES * HASH_BYTES);
-      this.#blocks.set(index, Buffer.alloc(BLOCK_LINES * HASH_BYTES));
-    }
-    this.#blocks.get(index)!.write(hash, (line % BLOCK_LINES) * HASH_BYTES, 'base64url');
+      return Buffer.alloc(BLOCK_LINES * HASH_BYTES);
+    });
+    block.write(hash, (line % BLOCK_LINES) * HASH_BYTES, 'base64url');
   }
 
   /** In ascending order. */

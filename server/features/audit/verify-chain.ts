@@ -24,8 +24,7 @@ export async function verifyChains(
   const forkHashes = new Map<string, Set<string>>();
   // In reverse order, forks come before their parent.
   for (const name of names.toSorted().reverse()) {
-    const hashes = forkHashes.get(parentChain(name)) ?? new Set();
-    forkHashes.set(parentChain(name), hashes);
+    const hashes = forkHashes.getOrInsert(parentChain(name), new Set());
     verdicts.push(await verifyChain(name, download(name), hashes));
     progress?.(verdicts.length, names.length);
   }

@@ -5,7 +5,7 @@
 
 import { getHeapStatistics } from 'node:v8';
 import { isFork, lineHash, parentChain } from '../../../core/features/audit/page.ts';
-import { isJsonObject, type Json } from '../../../core/lib/json.ts';
+import { isJsonObject, parseJson } from '../../../core/lib/json.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import type { Progress } from '../../../io/progress.ts';
@@ -225,13 +225,9 @@ function entryIn(row: string): Entry | 'other message' | undefined {
 
 function messageInJson(row: string): string | undefined {
   if (!row.trimStart().startsWith('{') || row.search(START) === 0) return undefined;
-  try {
-    const record = JSON.parse(row) as Json;
-    if (!isJsonObject(record)) return undefined;
-    const message = MESSAGE_MEMBERS.map((name) => record[name]).find((each) => each !== undefined);
-    // journalctl writes a binary message as an array, and a long one as null.
-    return message === undefined || typeof message === 'string' ? message : '';
-  } catch {
-    return undefined;
-  }
+  const record = parseJson(row);
+  if (!isJsonObject(record)) return undefined;
+  const message = MESSAGE_MEMBERS.map((name) => record[name]).find((each) => each !== undefined);
+  // journalctl writes a binary message as an array, and a long one as null.
+  return message === undefined || typeof message === 'string' ? message : '';
 }

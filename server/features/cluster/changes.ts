@@ -21,6 +21,7 @@ import { descriptorFromRecord } from '../../../core/gossip/members/descriptor.ts
 import { isJsonObject } from '../../../core/lib/json.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
 import { formatDuration, pluralize } from '../../../core/lib/time.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { formatSubject, isSelfIssued } from '../../../io/pki/x509/certificate.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import type { Page } from '../../api/find.ts';
@@ -86,9 +87,8 @@ export async function findRecallChanges(
       const [end] = await store.load([endKey(id)]);
       const active = group.filter((record) => !isEnded(recallOf(record)!, end));
       if (active.length === 0) continue;
-      const writes = writesByRecall.get(id) ?? [];
-      writes.push(...active.flatMap((record) => timestamps(record, 'recall')));
-      writesByRecall.set(id, writes);
+      const writes = active.flatMap((record) => timestamps(record, 'recall'));
+      writesByRecall.getOrInsert(id, []).push(...writes);
     }
     cursor = next;
   } while (cursor !== undefined);
@@ -178,11 +178,10 @@ function eabKeyChanges(record: StoredRecord): Candidate[] {
 
 /** An account also matches through its EAB key, wherever it registered. */
 async function accountChanges(page: readonly StoredRecord[], store: Store): Promise<Candidate[]> {
-  const primitives = { sha256: (data: string | Uint8Array) => hash('sha256', data, 'buffer') };
   const bound = page.filter((record) => {
     return ACCOUNT.read(record, 'status') === 'valid' && ACCOUNT.read(record, 'eab');
   });
-  const keyIds = bound.map((record) => eabKeyOf(primitives, record)!);
+  const keyIds = bound.map((record) => eabKeyOf({ sha256 }, record)!);
   const keys = await store.load(keyIds);
   return bound.map((record, index) => {
     const { kid, grants } = ACCOUNT.read(record, 'eab')!;

@@ -7,6 +7,7 @@ import { ATTESTATION_FORMATS } from '../../../core/lib/attestation.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import { isLoopback, isWildcard, listenText, parseListenAddress } from '../../../io/address.ts';
 import { setAt } from '../../config/edit.ts';
+import { portOf } from '../../config/node/checks.ts';
 import { CLIENT_LISTENERS } from '../../config/node/client-listeners.ts';
 import { SECRET_FILE_NAME } from '../ca/settings/cas.ts';
 import { LOG_KEY_NAME, withoutLogFiles } from '../issuance-log/settings.ts';
@@ -102,8 +103,7 @@ ${stringify(table)}`;
 
 /** The gossip listen address: our address facing the cluster, with the port that peers use. */
 function peerListener({ url, ownAddress }: JoinRoute, self: string = url): string {
-  const { port, protocol } = new URL(self);
-  return listenText(ownAddress, port || (protocol === 'https:' ? '443' : '80'));
+  return listenText(ownAddress, portOf(new URL(self)));
 }
 
 /** Replaces an address that is specific to the other host with this machine's. */

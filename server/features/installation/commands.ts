@@ -156,10 +156,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     ],
     options: [
       {
-        name: 'config',
-        short: 'c',
-        value: 'FILE',
-        writes: 'always',
+        ...NEW_CONFIG,
         doc: 'Config file. Default: ./akamu.toml if it exists, otherwise /etc/akamu/akamu.toml.',
       },
       { name: 'force', doc: 'Replace an akamu.service that this command did not write.' },

@@ -30,13 +30,16 @@ export async function checkNamedFiles(
   nowMs: number,
   server?: ServerUser,
 ): Promise<void> {
-  const checks = [
+  const { tls, attestation } = loaded.config;
+  const checks: readonly FileCheck[] = [
     ...nativeModuleChecks(loaded.config),
-    ...listenerCheck(loaded, nowMs),
-    ...outboundCheck(loaded, nowMs),
-    ...clientChecks(loaded),
+    ...identityCheck(loaded, 'tls', nowMs),
+    ...identityCheck(loaded, 'outbound', nowMs),
+    ...rootChecks(['tls', 'client_auth', 'ca_files'], tls.clientAuth?.caFiles),
     ...databaseCheck(loaded),
-    ...attestationChecks(loaded),
+    ...ATTESTATION_FORMATS.flatMap((format) =>
+      rootChecks(['attestation', `${format}_roots`], rootFiles(attestation, format)),
+    ),
     ...logChecks(loaded),
   ];
   for (const { settings, run } of checks) {
@@ -59,44 +62,25 @@ export async function checkNamedFiles(
     (found.blocksClients ? report.errors : report.warnings).push(found);
 }
 
-function listenerCheck({ config }: LoadedConfig, nowMs: number): FileCheck[] {
-  const { tls } = config;
-  const { certFile, keyFile } = tls;
+function identityCheck({ config }: LoadedConfig, section: 'tls' | 'outbound', nowMs: number) {
+  const { certFile, keyFile } = config[section];
   if (certFile === undefined || keyFile === undefined) return [];
   const settings: FileCheck['settings'] = [
-    [['tls', 'cert_file'], certFile],
-    [['tls', 'key_file'], keyFile],
+    [[section, 'cert_file'], certFile],
+    [[section, 'key_file'], keyFile],
   ];
-  const load = () => fromFiles(certFile, keyFile)(nowMs)!;
-  return [{ settings, run: () => certificateWarnings(load().cert, config, nowMs) }];
+  const run = () => {
+    const { cert } = fromFiles(certFile, keyFile, section)(nowMs)!;
+    return section === 'tls' ? certificateWarnings(cert, config, nowMs) : [];
+  };
+  return [{ settings, run }];
 }
 
-function outboundCheck({ config: { outbound } }: LoadedConfig, nowMs: number): FileCheck[] {
-  const { certFile, keyFile } = outbound;
-  if (certFile === undefined || keyFile === undefined) return [];
-  const settings: FileCheck['settings'] = [
-    [['outbound', 'cert_file'], certFile],
-    [['outbound', 'key_file'], keyFile],
-  ];
-  return [{ settings, run: () => void fromFiles(certFile, keyFile, 'outbound')(nowMs) }];
-}
-
-function clientChecks({ config: { tls } }: LoadedConfig): FileCheck[] {
-  return (tls.clientAuth?.caFiles ?? []).map((file, index): FileCheck => {
-    return certificatesCheck(['tls', 'client_auth', 'ca_files', index], file);
-  });
-}
-
-function attestationChecks({ config: { attestation } }: LoadedConfig): FileCheck[] {
-  return ATTESTATION_FORMATS.flatMap((format) => {
-    return rootFiles(attestation, format).map((file, index): FileCheck => {
-      return certificatesCheck(['attestation', `${format}_roots`, index], file);
-    });
-  });
-}
-
-function certificatesCheck(path: Path, file: string): FileCheck {
-  return { settings: [[path, file]], run: () => void readTrustAnchors(file) };
+function rootChecks(path: Path, files: readonly string[] = []): FileCheck[] {
+  return files.map((file, index) => ({
+    settings: [[[...path, index], file]],
+    run: () => void readTrustAnchors(file),
+  }));
 }
 
 function databaseCheck({ config }: LoadedConfig): FileCheck[] {

@@ -31,7 +31,16 @@ export const UNAPPLIED_CONFIG_CHECK: Check = check({
   run: ({ live, self }) => {
     const unapplied = live.unapplied();
     if (unapplied === undefined) return [];
-    return [...reloadFindings(unapplied, self.name), ...restartFindings(unapplied, self.name)];
+    const reload = reloadFindings(unapplied, self.name);
+    if (unapplied.needRestart.length === 0) return reload;
+    const restart: Finding<'restart-needed'> = {
+      code: 'restart-needed',
+      message: `The config file of ${self.name} has changes that need a restart`,
+      details: [unapplied.needRestart.join(', ')],
+      fix: 'undo them, or restart the node, for example with',
+      command: 'systemctl restart akamu',
+    };
+    return [...reload, restart];
   },
 });
 
@@ -51,20 +60,4 @@ function reloadFindings(
   if (needReload.length === 0) return [];
   const message = `The config file of ${name} has changes that are not active`;
   return [{ ...found, message, details: [needReload.join(', ')], fix: 'apply them' }];
-}
-
-function restartFindings(
-  { needRestart }: Unapplied,
-  name: string,
-): readonly Finding<'restart-needed'>[] {
-  if (needRestart.length === 0) return [];
-  return [
-    {
-      code: 'restart-needed',
-      message: `The config file of ${name} has changes that need a restart`,
-      details: [needRestart.join(', ')],
-      fix: 'undo them, or restart the node, for example with',
-      command: 'systemctl restart akamu',
-    },
-  ];
 }

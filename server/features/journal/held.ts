@@ -10,6 +10,7 @@ import type { Withdrawal } from '../../../core/runtime/journal.ts';
 import type { Candidate } from '../../../core/runtime/journal-ancestry.ts';
 import type { Result } from '../../../core/runtime/result.ts';
 import { StoreError } from '../../../io/store/store.ts';
+import { chunks } from '../../api/find.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 
 export interface HeldJournal {
@@ -92,7 +93,7 @@ export class HeldJournals {
     const applied: Withdrawal[] = [];
     await this.#forEach(journals, async (journal) => {
       const before = journal.entries;
-      for (const entries of pagesOf(before)) {
+      for (const entries of chunks(before, LIMITS.selectionPage)) {
         applied.push(
           ...valueIn(await node.command({ kind: 'apply-entries', entries })).withdrawals,
         );
@@ -113,7 +114,7 @@ export class HeldJournals {
   async #update(node: Core, journal: HeldJournal): Promise<void> {
     const withdrawals: Withdrawal[] = [];
     const open: Draft[] = [];
-    for (const entries of pagesOf(journal.entries)) {
+    for (const entries of chunks(journal.entries, LIMITS.selectionPage)) {
       const found = valueIn(await node.command({ kind: 'compare-entries', entries }));
       const keys = new Set([...found.dormant, ...found.withdrawals.map(({ entry }) => entry)]);
       withdrawals.push(...found.withdrawals);
@@ -152,12 +153,6 @@ export class HeldJournals {
     });
     this.#last = result.catch(() => {});
     return result;
-  }
-}
-
-function* pagesOf(entries: readonly Draft[]): Generator<readonly Draft[]> {
-  for (let start = 0; start < entries.length; start += LIMITS.selectionPage) {
-    yield entries.slice(start, start + LIMITS.selectionPage);
   }
 }
 

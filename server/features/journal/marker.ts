@@ -28,6 +28,7 @@ import { entriesFor } from '../../../core/runtime/journal.ts';
 import { readError } from '../../../io/files/operator-file.ts';
 import { parseCrl } from '../../../io/pki/x509/crl-reader.ts';
 import type { Store } from '../../../io/store/store.ts';
+import { chunks } from '../../api/find.ts';
 import type { Config } from '../../config/config.ts';
 import type { LostRecord } from '../../node/journal/lines.ts';
 import { caEntriesIn, fromMarker, type Marker, type MarkerEntry, type Warn } from '../ca/marker.ts';
@@ -106,10 +107,8 @@ async function revocationEntries(
   known: ReadonlyMap<string, KnownRevocation>,
   database: Database,
 ): Promise<Draft[]> {
-  const all = [...known];
   const entries: Draft[] = [];
-  for (let start = 0; start < all.length; start += PAGE) {
-    const page = all.slice(start, start + PAGE);
+  for (const page of chunks([...known], PAGE)) {
     const load = ({ name }: { name: string }) =>
       database.load(page.map(([id]) => ({ kind: name, id })));
     const [certificates, serials] = await Promise.all([load(CERTIFICATE), load(REVOKED_SERIAL)]);

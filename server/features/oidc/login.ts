@@ -11,7 +11,7 @@ import type { WebResponse } from '../../../core/lib/web.ts';
 import { adviceOf, type Refusal, refusal } from '../../../core/runtime/result.ts';
 import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { sanitizeLine } from '../../../io/printable.ts';
-import { withCookie } from '../../api/answer.ts';
+import { withCookie, withHeader } from '../../api/answer.ts';
 import { isEncrypted, isLocalConnection, queryString } from '../../api/caller.ts';
 import { HTTPS_REQUIRED } from '../../api/handler.ts';
 import { backOf, document, goTo } from '../../console/console.ts';
@@ -155,8 +155,7 @@ async function nameFor(assertion: Assertion, node: OperatorSide): Promise<string
 /** A redirect would still count as cross-site, so the browser would withhold the session cookie. */
 function continueTo(path: string): WebResponse {
   const link = html`<p><a href="${path}">Continue to the console</a></p>`;
-  const page = document(200, entryPage('Logged in', link));
-  return { ...page, headers: [...page.headers, ['Refresh', `0; url=${path}`]] };
+  return withHeader(document(200, entryPage('Logged in', link)), 'Refresh', `0; url=${path}`);
 }
 
 /** Absolute, so that the attempt's cookie is set for the host that the provider redirects to. */

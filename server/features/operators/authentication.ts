@@ -4,7 +4,7 @@
 // counts as an operator.
 // Never here: permissions (server/api/route.ts), operator records (core/features/operators).
 
-import type { X509Certificate } from 'node:crypto';
+import { hash, type X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import type { AdminErrorCode } from '../../../core/admin/errors.ts';
@@ -176,9 +176,8 @@ export class Authentication implements Authenticator {
   startSession(message: IncomingMessage, { id, name, mark, sinceMs }: Omit<Known, 'cas'>): string {
     const login = { operator: name, id, ...this.#options.sender(message) };
     this.#logins.add(id, (count) => {
-      this.#options.report(
-        operatorEvent({ kind: 'logged-in', ...login, suppressed: count - 1 || undefined }),
-      );
+      const suppressed = count - 1 || undefined;
+      this.#options.report(operatorEvent({ kind: 'logged-in', ...login, suppressed }));
     });
     const loginMs = Date.now();
     return this.#cookieFor(message, { operator: id, mark, sinceMs, loginMs, usedMs: loginMs });
@@ -187,13 +186,8 @@ export class Authentication implements Authenticator {
   reportFailure(message: IncomingMessage, reason: string, operator?: string): void {
     const failure = { operator, ...this.#options.sender(message), reason };
     this.#logins.add('failed', (count) => {
-      this.#options.report(
-        operatorEvent({
-          kind: 'login-failed',
-          ...failure,
-          suppressed: count - 1 || undefined,
-        }),
-      );
+      const suppressed = count - 1 || undefined;
+      this.#options.report(operatorEvent({ kind: 'login-failed', ...failure, suppressed }));
     });
   }
 
@@ -309,12 +303,7 @@ function refused(code: AdminErrorCode, error: string, fix: string | Advice): Ref
 }
 
 function certificateProof(found: X509Certificate, otherIssuers: readonly string[]): OperatorProof {
-  const certificate = Buffer.from(found.fingerprint256.replaceAll(':', ''), 'hex');
+  const certificate = hash('sha256', found.raw, 'base64url');
   const serial = found.serialNumber.toLowerCase();
-  return {
-    kind: 'certificate',
-    certificate: certificate.toString('base64url'),
-    serial,
-    otherIssuers,
-  };
+  return { kind: 'certificate', certificate, serial, otherIssuers };
 }

@@ -4,12 +4,12 @@
 // Without a terminal, use `akamu operator create`.
 // Never here: what the link does (server/features/operators/authentication.ts).
 
-import { X509Certificate } from 'node:crypto';
+import { hash, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { operatorEvent } from '../../../core/features/operators/events.ts';
 import type { Report } from '../../../core/lib/event.ts';
-import { parseListenAddress } from '../../../io/address.ts';
+import { listenText, parseListenAddress } from '../../../io/address.ts';
 import { dropPending, settle, writePending } from '../../../io/files/durable-files.ts';
 import { describeError } from '../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
@@ -74,7 +74,7 @@ function originOf({ admin, baseUrl }: Config): string {
   const address = parseListenAddress(admin.listenAddr);
   const port = address?.kind === 'tcp' ? address.port : 0;
   const host = address?.kind === 'tcp' ? address.host : '';
-  if (isLoopbackHost(host)) return `http://${host.includes(':') ? `[${host}]` : host}:${port}`;
+  if (isLoopbackHost(host)) return `http://${listenText(host, port)}`;
   return `https://${new URL(baseUrl).hostname}:${port}`;
 }
 
@@ -92,9 +92,8 @@ async function certify(
   });
   if (existsSync(certFile)) {
     // The file is from an earlier database, or was copied from another node.
-    const { fingerprint256 } = new X509Certificate(readCertificates(certFile));
-    const bytes = Buffer.from(fingerprint256.replaceAll(':', ''), 'hex');
-    if (await create(engine, name, bytes.toString('base64url'))) report(written);
+    const { raw } = new X509Certificate(readCertificates(certFile));
+    if (await create(engine, name, hash('sha256', raw, 'base64url'))) report(written);
     return;
   }
   const issued = issue(name);

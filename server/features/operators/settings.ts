@@ -4,7 +4,7 @@ import type { Config, RustSettings, Settings } from '../../config/config.ts';
 import { ignored, replaced } from '../../config/rust-settings.ts';
 import { LOWER_LIMIT, UPPER_LIMIT } from '../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
-import { requiredTogether, type Violation } from '../../config/violation.ts';
+import { pathsIn, requiredTogether, type Violation } from '../../config/violation.ts';
 
 const ADMIN = {
   bootstrap_operator_name: {
@@ -132,10 +132,7 @@ function adminErrors({ admin }: Config): readonly Violation[] {
     admin.bootstrapOperatorKeyFile,
   );
   if (admin.sessionLockSecs < admin.sessionTtlSecs) return pair;
-  const paths = [
-    ['admin', 'session_lock_secs'],
-    ['admin', 'session_ttl_secs'],
-  ];
+  const paths = pathsIn('admin', 'session_lock_secs', 'session_ttl_secs');
   const message = 'sessions would expire before they lock';
   return [...pair, { paths, message, fix: 'make session_lock_secs less than session_ttl_secs' }];
 }

@@ -4,6 +4,7 @@
 import { Schema } from '../../../../core/crdt/schema.ts';
 import type { NodeDescriptor } from '../../../../core/gossip/members/descriptor.ts';
 import { explainError, withContext } from '../../../../core/lib/explanation.ts';
+import { parseJson } from '../../../../core/lib/json.ts';
 import { readTextFile } from '../../../../io/files/operator-file.ts';
 import { readDescriptor } from '../../../../io/peer/identity/descriptor.ts';
 import { NODE_ID } from '../../../../io/peer/identity/node-id.ts';
@@ -129,18 +130,8 @@ async function storedDescriptor({ database, gossip, startAdvice }: AdminServer):
 }
 
 function readDescriptorFile(file: string): NodeDescriptor {
-  let json: unknown;
-  try {
-    json = JSON.parse(readTextFile(file));
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    throw new AdminFailure({
-      problem: `${file} is not valid JSON`,
-      fix: 'create it with',
-      command: 'akamu node identity --json',
-    });
-  }
-  const read = readDescriptor(json);
+  const json = parseJson(readTextFile(file));
+  const read = json === undefined ? { error: 'not valid JSON' } : readDescriptor(json);
   if (!('error' in read)) return read;
   throw new AdminFailure({
     problem: `${file} is not a node descriptor (${read.error})`,

@@ -1,9 +1,12 @@
 // Checks that this host can connect to a node of the cluster, and learns which of its own addresses
 // it does so from. Invariant: it sends no data, and each attempt has a timeout.
 
+import { once } from 'node:events';
 import { connect } from 'node:net';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { stableAddress } from '../../../../io/stable-address.ts';
+import { portOf } from '../../../config/node/checks.ts';
+import { hostOf } from '../../../config/peer-address.ts';
 
 const TIMEOUT_MS = 5_000;
 
@@ -14,7 +17,7 @@ export async function routeTo(
   const failures: string[] = [];
   for (const url of urls) {
     try {
-      return { url, address: stableAddress(await localAddress(new URL(url))) };
+      return { url, address: stableAddress(await localAddress(url)) };
     } catch (error) {
       failures.push(`${url} (${errorCode(error) ?? 'timed out'})`);
     }
@@ -22,16 +25,11 @@ export async function routeTo(
   return { failures };
 }
 
-function localAddress({ hostname, port, protocol }: URL): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const host = hostname.replace(/^\[|\]$/g, '');
-    const usual = protocol === 'https:' ? 443 : 80;
-    const socket = connect({ host, port: Number(port || usual), timeout: TIMEOUT_MS });
-    socket.on('error', reject);
-    socket.once('timeout', () => socket.destroy(new Error('timed out')));
-    socket.once('connect', () => {
-      resolve(socket.localAddress!);
-      socket.destroy();
-    });
-  });
+async function localAddress(url: string): Promise<string> {
+  const socket = connect({ host: hostOf(url), port: portOf(new URL(url)), timeout: TIMEOUT_MS });
+  socket.once('timeout', () => socket.destroy(new Error('timed out')));
+  await once(socket, 'connect');
+  const address = socket.localAddress!;
+  socket.destroy();
+  return address;
 }

@@ -29,8 +29,7 @@ export class Leaves {
     // Even an offline root signs the certificate of its OCSP responder.
     if (usage && readPurposes(usage.value).has(OID.ocspSigning)) return;
     const name = Buffer.from(issuer).toString('latin1');
-    const issued = this.#byIssuer.get(name) ?? { issuer, urls: new Map<string, OldUrl>() };
-    this.#byIssuer.set(name, issued);
+    const issued = this.#byIssuer.getOrInsert(name, { issuer, urls: new Map() });
     const found = [
       ['CRL', crlUrlsOf(extensions)],
       ['OCSP', accessUrlsOf(extensions, 'accessOcsp')],

@@ -31,11 +31,7 @@ export class Namesakes {
   }
 }
 
-function nearest(own: string, directories: Iterable<string>): string {
-  const compared: { directory: string; steps: number }[] = [];
-  for (const directory of directories) {
-    compared.push({ directory, steps: relative(own, directory).split(sep).length });
-    if (compared.length === MAX_COMPARED) break;
-  }
-  return compared.sort((a, b) => a.steps - b.steps)[0]!.directory;
+function nearest(own: string, directories: MapIterator<string>): string {
+  const steps = (directory: string): number => relative(own, directory).split(sep).length;
+  return directories.take(MAX_COMPARED).reduce((a, b) => (steps(b) < steps(a) ? b : a));
 }
