@@ -7,15 +7,19 @@ import { notReady } from '../../core/admin/errors.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { type Explanation, explanationText } from '../../core/lib/explanation.ts';
 import { parseJson } from '../../core/lib/json.ts';
-import { type Refusal, refusal } from '../../core/runtime/result.ts';
+import { done, type Refusal, refusal } from '../../core/runtime/result.ts';
 import { Intake } from '../../io/peer/intake.ts';
 import { describeCaller, describeSender } from '../http/client-address.ts';
 import { EXPLANATION_HEADER, encodeExplanation } from '../http/explanation.ts';
 import type { Engine } from '../node/engine.ts';
 import { type Answer, rendered, withCookie, withHeader } from './answer.ts';
 import { isEncrypted, isForged, isLocalConnection, queryString } from './caller.ts';
-import { ALLOWED, DRY_RUN } from './dry-run.ts';
-import { UNREACHABLE_HEADER, UNREACHABLE_NAMES_HEADER, WARNING_HEADER } from './headers.ts';
+import {
+  DRY_RUN,
+  UNREACHABLE_HEADER,
+  UNREACHABLE_NAMES_HEADER,
+  WARNING_HEADER,
+} from './headers.ts';
 import type { Refusals } from './refusals.ts';
 import { explainOtherRelease, RELEASE_PARAMETER, releaseOf } from './release.ts';
 import {
@@ -47,6 +51,7 @@ export const HTTPS_REQUIRED: Refusal = refusal(
   "use https:// with the same address, or run akamu on the node's host",
 );
 
+const ALLOWED = done({ allowed: true });
 const NOTHING = new Uint8Array();
 
 /** The admin API for the viewer of a console page, with what qualifies its answers so far. */

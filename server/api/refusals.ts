@@ -3,11 +3,23 @@
 // minute, then after two, backing off to once an hour. Never here: permissions
 // (server/api/router.ts), the rate limiter (io/peer/rate-limited-log.ts).
 
-import type { Report } from '../../core/lib/event.ts';
+import { type By, defineEvents, event, type Report } from '../../core/lib/event.ts';
 import type { Sender } from '../../core/lib/sender.ts';
 import { type LogRate, RateLimitedLog } from '../../io/peer/rate-limited-log.ts';
-import { apiEvent } from './events.ts';
 import type { Caller, Route } from './route.ts';
+
+const apiEvent = defineEvents({
+  'access-denied': event<
+    {
+      role: string;
+      cas: string | undefined;
+      act: string;
+      id: string | undefined;
+      times: number | undefined;
+    } & By &
+      Sender
+  >('warn', 'operator: act refused', 'access denied'),
+});
 
 const MINUTE_MS = 60_000;
 /** Each pair of operator and route is one subject. */

@@ -11,7 +11,7 @@ import { certificateQuery } from '../features/certificates/console/certificates.
 import { clusterPage, clusterSummary } from '../features/cluster/console/page.ts';
 import type { MemberStatus } from '../features/cluster/schemas.ts';
 import { NODE_A, PEER_B } from '../features/cluster/testing/status.ts';
-import { findingsCard } from '../features/overview/findings-card.ts';
+import { findingsCard } from '../features/overview/page.ts';
 import { PAGES, ROUTES } from '../routes.ts';
 import { Member } from '../testing/member.ts';
 import { openConsole } from './console.ts';

@@ -6,7 +6,7 @@ import type { NodeNames } from '../../core/gossip/contract.ts';
 import type { Role } from '../../core/lib/role.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
-import { type ListTotal, shellOperand } from '../../io/printable.ts';
+import { type ListTotal, shellOperand, truncateList } from '../../io/printable.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Config } from '../config/config.ts';
 import type { Engine, OperatorSide, OperatorView } from '../node/engine.ts';
@@ -116,4 +116,15 @@ export function check<Code extends string>(definition: Definition<Code>): Check 
     ...rest,
     run: (context, previous) => (canRun(context) ? run(context, previous) : 'unknown'),
   };
+}
+
+/** Lists the first of many items in a finding, with their total for views that show even fewer. */
+export function listDetails<T>(
+  entries: readonly T[],
+  max: number,
+  format: (entry: T) => string = String,
+  total: ListTotal = { count: entries.length, isCapped: false },
+): Pick<Finding, 'detailsTotal'> & { readonly details: readonly string[] } {
+  const details = truncateList(entries, max, format, total);
+  return total.count > max ? { details, detailsTotal: total } : { details };
 }

@@ -225,7 +225,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
       'downloaded: other accounts are unknown to it, and its CRLs leave out other revocations.',
     ],
     options: [...SERVER_OPTIONS, YES, JSON_OPTION],
-    run: lazy(async () => (await import('./cli/overrides.ts')).stopWaiting),
+    run: lazy(async () => (await import('./cli/node.ts')).stopWaiting),
   },
   {
     words: ['node', 'confirm-clock'],
@@ -236,6 +236,6 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
       'due. If peers still disagree, you must confirm it again after a restart.',
     ],
     options: [...SERVER_OPTIONS, YES, JSON_OPTION],
-    run: lazy(async () => (await import('./cli/overrides.ts')).confirmClock),
+    run: lazy(async () => (await import('./cli/node.ts')).confirmClock),
   },
 ];

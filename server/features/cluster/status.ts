@@ -6,7 +6,7 @@ import type { ValueOf } from '../../../core/modules.ts';
 import type { Config } from '../../config/config.ts';
 import type { CheckContext } from '../../health/check.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import { reportsDuplicate } from './duplicate-reason.ts';
+import { reportsDuplicate } from './console/health.ts';
 import { RemovedNodes } from './removed-nodes.ts';
 import type { ClusterStatus } from './schemas.ts';
 import { isSyncOverdue } from './sync-overdue.ts';

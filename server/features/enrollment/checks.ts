@@ -3,8 +3,7 @@
 
 import type { Policy } from '../../../core/features/acme/policy.ts';
 import { ACCOUNT, CERTIFICATE, EAB } from '../../../core/features/acme/records/kinds.ts';
-import { type Check, check } from '../../health/check.ts';
-import { listDetails } from '../../health/details.ts';
+import { type Check, check, listDetails } from '../../health/check.ts';
 import { clientRejection } from '../../openid/client-auth.ts';
 import { explain } from '../../openid/errors.ts';
 import { certificateLine } from '../certificates/checks/certificates.ts';

@@ -1,5 +1,4 @@
-import type { KeyObject } from 'node:crypto';
-import { generateKeyPairSync } from 'node:crypto';
+import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -7,8 +6,8 @@ import * as assert from 'uvu/assert';
 import { withProxy } from '../../../io/http/testing/proxy.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
+import { checkKeyFiles } from '../installation/breakage.ts';
 import { CheckReport } from '../installation/check-report.ts';
-import { checkKeyFiles } from '../installation/jwks-check.ts';
 import { IssuerKeys, MAX_AGE_MS, MIN_PAUSE_MS } from './issuer-keys.ts';
 import type { EstResponse } from './response.ts';
 import type { TokenConfig } from './settings.ts';

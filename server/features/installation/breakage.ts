@@ -12,11 +12,12 @@ import { buildPolicy } from '../acme/policy.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { peek } from '../ca/stored.ts';
 import { closedSections } from '../enrollment/closed-sections.ts';
+import { noUsableKey, readKeyFile } from '../enrollment/issuer-keys.ts';
+import { canVerify } from '../enrollment/signature.ts';
 import { peekBreakage } from '../verification/preview.ts';
 import { accessErrors } from './access-check.ts';
 import { checkCas } from './ca-check.ts';
 import { CheckReport } from './check-report.ts';
-import { checkKeyFiles } from './jwks-check.ts';
 import { syncWarnings } from './unreachable-peers.ts';
 import { unusedSections } from './unused-sections.ts';
 
@@ -65,4 +66,16 @@ export async function reloadWarnings(
 
 function atRestart(error: Violation): Violation {
   return { ...error, message: `a restart would fail: ${error.message}` };
+}
+
+/** The files that `jwks_file` names. A key set that has a public key causes at most a warning. */
+export async function checkKeyFiles({ tokens }: Config, report: CheckReport): Promise<void> {
+  for (const [name, { jwksFile: file }] of tokens) {
+    if (file === undefined) continue;
+    const settings = [[['tokens', name, 'jwks_file'], file]] as const;
+    const keys = report.attempt(settings, () => readKeyFile(file), undefined);
+    if (keys === undefined || (await canVerify(keys))) continue;
+    const { problem, fix } = noUsableKey(file);
+    report.add(settings, { message: problem, fix });
+  }
 }

@@ -189,7 +189,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     summary: "Show the running server's config, with secrets redacted.",
     details: ['Edits to the config file appear only after `akamu reload` or a restart.'],
     options: [...SERVER_OPTIONS, JSON_OPTION],
-    run: lazy(async () => (await import('./config-show.ts')).showConfig),
+    run: lazy(async () => (await import('./reload.ts')).showConfig),
   },
   {
     words: ['reload'],

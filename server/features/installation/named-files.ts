@@ -17,10 +17,9 @@ import { rootFiles } from '../acme/attestation.ts';
 import { clientAuthErrors } from '../certificates/checks/client-auth.ts';
 import { sectionWarnings } from '../enrollment/settings.ts';
 import { logChecks } from '../issuance-log/files.ts';
-import { findBreakage } from './breakage.ts';
+import { checkKeyFiles, findBreakage } from './breakage.ts';
 import { checkCas } from './ca-check.ts';
 import type { CheckReport } from './check-report.ts';
-import { checkKeyFiles } from './jwks-check.ts';
 import { nativeModuleChecks } from './native-modules.ts';
 import { readableSecrets } from './readable-secrets.ts';
 

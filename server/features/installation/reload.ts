@@ -1,5 +1,5 @@
-// `akamu reload`: makes the running server reread its configuration, and reports the result.
-// Invariant: only the server says what was applied.
+// `akamu reload` and `akamu config show`: make the running server reread its configuration, and show it.
+// Invariant: only the server says what was applied, and no secret is printed.
 // Never here: which settings can change at run time (server/config/reload.ts).
 
 import { plainJson, printableData } from '../../../io/printable.ts';
@@ -98,4 +98,16 @@ function setting(key: string, value: unknown): string {
 function parseConfigErrors(answer: unknown): readonly ConfigError[] | undefined {
   const isRefusal = typeof answer === 'object' && answer !== null && 'mistakes' in answer;
   return isRefusal ? (answer.mistakes as readonly ConfigError[]) : undefined;
+}
+
+export async function showConfig(values: OptionValues, context: Context): Promise<void> {
+  const server = await findServer(values, context);
+  const { config } = await callRoute(server, 'GET /admin/config', {}, 'config');
+  const { stringify } = await import('smol-toml');
+  show(values, context, config, (settings) => `${stringify(withoutNulls(settings))}`);
+}
+
+/** TOML has no null. */
+function withoutNulls(value: object): object {
+  return JSON.parse(JSON.stringify(value), (_, each) => (each === null ? undefined : each));
 }

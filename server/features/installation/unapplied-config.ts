@@ -1,7 +1,6 @@
 // The check that a node runs with the config file that it was told to reload.
 
-import { type Check, check, type Finding } from '../../health/check.ts';
-import { listDetails } from '../../health/details.ts';
+import { type Check, check, type Finding, listDetails } from '../../health/check.ts';
 import type { LiveConfig, Unapplied } from '../../node/live-config.ts';
 
 declare module '../../health/check.ts' {

@@ -7,8 +7,5 @@ export const journalFeature: Feature = {
   name: 'journal',
   checks: async () => [(await import('./checks.ts')).JOURNAL_CHECK],
   commands: JOURNAL_COMMANDS,
-  routes: async () => [
-    ...(await import('./routes.ts')).DATA_LOSS_ROUTES,
-    ...(await import('./held-routes.ts')).HELD_ROUTES,
-  ],
+  routes: async () => (await import('./routes.ts')).JOURNAL_ROUTES,
 };

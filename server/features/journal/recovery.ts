@@ -2,19 +2,25 @@
 // Invariant: the loss is stored before the replay changes anything, so a crash cannot hide it.
 
 import { randomBytes } from 'node:crypto';
-import type { KeyedHash } from '../../../core/crdt/digest.ts';
+import { type KeyedHash, keyedHash } from '../../../core/crdt/digest.ts';
 import { countWithdrawals, summarize } from '../../../core/features/journal/withdrawals.ts';
 import { SOME_OPERATOR } from '../../../core/features/operators/journal-rule.ts';
 import { explanationText } from '../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { addEntry, type JournalEntries, type Withdrawal } from '../../../core/runtime/journal.ts';
 import type { Log } from '../../../io/log.ts';
+import { sha256 } from '../../../io/pki/crypto/primitives.ts';
+import { withoutTokens } from '../../../io/pki/signer/sealed-secret.ts';
 import type { Progress } from '../../../io/progress.ts';
+import type { Store } from '../../../io/store/store.ts';
+import { readSecretFile } from '../../ca/files/cluster-secret-file.ts';
 import type { Config } from '../../config/config.ts';
 import { loadIdentity } from '../../node/identity.ts';
 import { replayInto } from '../../node/journal/replay.ts';
 import { readStamp, type StampedStore } from '../../node/journal/stamped-store.ts';
-import { findDigestHash } from './digest-hash.ts';
+import { clusterSecretFile } from '../ca/settings/cas.ts';
+import { SECRET_FINGERPRINT } from '../cluster/node-secret.ts';
+import { digestKey } from '../cluster/options.ts';
 import { applyRequest } from './forgetting.ts';
 import { expectedIn, type History } from './history.ts';
 import { describeLoss, findLoss, saveLoss } from './loss.ts';
@@ -85,4 +91,24 @@ function logProgress(log: Log): Progress {
     loggedMs = performance.now();
     log.info('node', 'replaying the journal', { done, total });
   };
+}
+
+/**
+ * The hash of the database's digest, if the cluster secret's file has its secret, so that a replay can
+ * keep that digest. It never logs in to a token, which counts wrong PINs.
+ */
+async function findDigestHash(
+  config: Config,
+  store: Pick<Store, 'meta'>,
+): Promise<KeyedHash | undefined> {
+  const fingerprint = (await store.meta()).get(SECRET_FINGERPRINT);
+  if (fingerprint === undefined) return undefined;
+  try {
+    const saved = readSecretFile(clusterSecretFile(config), withoutTokens(config.ca));
+    if (!saved?.secret.includes(fingerprint)) return undefined;
+    return keyedHash(digestKey(saved.secret), sha256);
+  } catch {
+    // `openSecret` reports a file that is unusable.
+    return undefined;
+  }
 }

@@ -16,6 +16,14 @@ import type { NoticesConfig } from './settings.ts';
 import { postWebhook } from './webhook.ts';
 import { webhookBodies } from './webhook-formats.ts';
 
+interface FailedDelivery {
+  readonly reason: string;
+  /** Absent if there is nothing to retry, because some recipients got the message. */
+  readonly backOff?: { readonly failures: number; readonly untilMs: number };
+}
+
+export type FailedDeliveries = Map<Channel['name'], FailedDelivery>;
+
 export interface Channel {
   readonly name: 'webhook' | 'mail' | 'syslog';
   /** The receiver, for operators. */
@@ -118,4 +126,15 @@ function mail({ mailFrom, mailTo }: NoticesConfig, server: SmtpServer): Channel 
   };
   const target = `${mailTo.join(', ')} via ${new URL(server.url).host}`;
   return { name: 'mail', target, needsRepeats: false, send };
+}
+
+/** A channel's failure lasts until a delivery over it succeeds, or [notices] changes. */
+export class Deliveries {
+  #known: { readonly settings: string; readonly failed: FailedDeliveries } | undefined;
+
+  failed({ notices }: Config): FailedDeliveries {
+    const settings = JSON.stringify(notices);
+    if (this.#known?.settings !== settings) this.#known = { settings, failed: new Map() };
+    return this.#known.failed;
+  }
 }

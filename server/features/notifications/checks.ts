@@ -1,7 +1,7 @@
 // The checks that notifications have somewhere to go, and that they get there.
 
 import { type Check, check } from '../../health/check.ts';
-import { Deliveries } from './deliveries.ts';
+import { Deliveries } from './channels.ts';
 
 export const UNDELIVERED = 'notification-undelivered';
 

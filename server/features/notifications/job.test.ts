@@ -28,9 +28,8 @@ import { Member } from '../../testing/member.ts';
 import { MailServer } from '../acme/validate/testing/mail-server.ts';
 import { certificateCheck } from '../certificates/checks/certificates.ts';
 import { NODE_CHECKS } from '../overview/checks.ts';
-import { createChannels } from './channels.ts';
+import { createChannels, Deliveries } from './channels.ts';
 import { NOTIFICATION_CHECKS } from './checks.ts';
-import { Deliveries } from './deliveries.ts';
 import { Notifier } from './job.ts';
 import { buildMessage } from './message.ts';
 

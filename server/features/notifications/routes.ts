@@ -3,8 +3,7 @@
 import { done } from '../../../core/runtime/result.ts';
 import { route } from '../../api/route.ts';
 import * as s from '../../api/schema.ts';
-import { type ChannelTest, testChannels, testedChannels } from './channels.ts';
-import { Deliveries } from './deliveries.ts';
+import { type ChannelTest, Deliveries, testChannels, testedChannels } from './channels.ts';
 
 const CHANNEL_TEST = s.object<ChannelTest>('ChannelTest', 'The outcome for one channel.', {
   channel: s.choice(['webhook', 'mail', 'syslog'], 'The kind of channel.'),

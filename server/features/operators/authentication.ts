@@ -30,8 +30,7 @@ import type { AdminConfig } from '../../config/config.ts';
 import type { OperatorView } from '../../node/engine.ts';
 import type { FirstLogin } from './first-login.ts';
 import { HOST_SCHEME, isHostProof } from './host-proof.ts';
-import { proofOf, type Session, stateOf } from './session.ts';
-import { SessionCookie } from './session-cookie.ts';
+import { proofOf, type Session, SessionCookie, stateOf } from './session.ts';
 import { newToken, readToken } from './token.ts';
 
 declare module '../../api/route.ts' {

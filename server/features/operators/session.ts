@@ -3,10 +3,16 @@
 // a cookie records its last use and is reissued when used, so an old copy times out by itself.
 // Every request also checks that the operator is still active.
 
-import { createHmac, timingSafeEqual } from 'node:crypto';
+import { createHmac, hash, timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
 import type { OperatorProof } from '../../../core/features/operators/contract.ts';
 import { MAX_SESSION_MS } from '../../../core/features/operators/last-login.ts';
 import { CLOCK_GRACE_MS } from '../../../core/lib/time.ts';
+import { isEncrypted } from '../../api/caller.ts';
+import { readCookie } from '../../api/cookie.ts';
+
+/** Scripts cannot read the cookie, and it is not sent cross-site. */
+const RULES = 'Path=/admin; HttpOnly; SameSite=Strict';
 
 export interface Session {
   readonly operator: string;
@@ -65,4 +71,39 @@ export function stateOf(
 
 function macOf(key: Uint8Array, text: string): string {
   return createHmac('sha256', key).update(text).digest('base64url');
+}
+
+export class SessionCookie {
+  readonly #key: () => Uint8Array;
+
+  /** `key` returns the MAC key, which is the same on every node. */
+  constructor(key: () => Uint8Array) {
+    this.#key = key;
+  }
+
+  read({ headers: { cookie } }: IncomingMessage): Session | undefined {
+    if (cookie === undefined) return undefined;
+    const key = this.#key();
+    const text = readCookie(cookie, nameOf(key));
+    return text === undefined ? undefined : openSession(key, text);
+  }
+
+  /** The value of a Set-Cookie header. */
+  write(message: IncomingMessage, session: Session, origin: string | undefined): string {
+    // A local proxy may terminate TLS for us; the browser's origin shows that.
+    const isSecure = isEncrypted(message) || origin?.startsWith('https:') === true;
+    const key = this.#key();
+    const value = sealSession(key, session);
+    return `${nameOf(key)}=${value}; ${RULES}${isSecure ? '; Secure' : ''}`;
+  }
+
+  /** A Set-Cookie value that deletes the cookie. */
+  get none(): string {
+    return `${nameOf(this.#key())}=; Max-Age=0; ${RULES}`;
+  }
+}
+
+/** Browsers share cookies across the ports of a host, so each cluster uses its own name. */
+function nameOf(key: Uint8Array): string {
+  return `akamu_${hash('sha256', key).slice(0, 8)}`;
 }

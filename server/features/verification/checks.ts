@@ -8,8 +8,13 @@ import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import { formatDate } from '../../../io/printable.ts';
 import type { Reader } from '../../../io/store/reader.ts';
-import { type Check, type CheckContext, check, type Finding } from '../../health/check.ts';
-import { listDetails } from '../../health/details.ts';
+import {
+  type Check,
+  type CheckContext,
+  check,
+  type Finding,
+  listDetails,
+} from '../../health/check.ts';
 import type { OperatorSide, RequestHandler } from '../../node/engine.ts';
 import { caAddresses } from '../ca/addresses.ts';
 import { findAuthority } from '../ca/issuers.ts';

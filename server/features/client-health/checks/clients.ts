@@ -4,8 +4,7 @@
 import { TERMS, termOf } from '../../../../core/features/acme/records/search-terms.ts';
 import { backdatingMs, DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import { check } from '../../../health/check.ts';
-import { listDetails } from '../../../health/details.ts';
+import { check, listDetails } from '../../../health/check.ts';
 import { UNKNOWN_ACCOUNT } from '../outcomes/exchange.ts';
 import { clientHistory } from '../outcomes/history.ts';
 import { mostCommon } from '../outcomes/tally.ts';

@@ -11,7 +11,7 @@ import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { formatMinute, shellWord } from '../../../../io/printable.ts';
-import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, operatorPath, textOption } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
 import {
@@ -29,7 +29,6 @@ import { advertisedUrl } from '../options.ts';
 import { invitationContent } from '../setup/invitation.ts';
 import { sealBundle } from '../setup/invitation-file.ts';
 import { clusterSettings, withChanges } from './cluster-settings.ts';
-import { nodeUrls } from './node-urls.ts';
 
 const UNIT_MS = new Map([
   ['m', 60_000],
@@ -99,10 +98,10 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
 
 /** This node's URL, then the others: from the server if it runs, otherwise from the file. */
 async function urlsOf(server: AdminServer): Promise<readonly string[]> {
-  const known = await nodeUrls(server).catch((error) => {
-    if (error instanceof AdminFailure) return server.gossip!.peers;
-    throw error;
-  });
+  const known = await callRoute(server, 'GET /admin/gossip/status', {}, 'members').then(
+    ({ url, members }) => [url, ...members.map((member) => member.url)],
+    (error) => (error instanceof AdminFailure ? server.gossip!.peers : Promise.reject(error)),
+  );
   return [...new Set([advertisedUrl(server, hostname()), ...known])];
 }
 

@@ -20,7 +20,7 @@ import { thisMachine } from '../../../host/machine.ts';
 import { LOCAL_SECRET } from '../joined-config.ts';
 import { type Invitation, openBundle, readBundle } from '../setup/invitation-file.ts';
 import { missingFiles, newConfig, writeFiles } from '../setup/new-node.ts';
-import { routeTo } from '../setup/route.ts';
+import { routeTo } from '../setup/node-addresses.ts';
 import { DEFAULT_CA, downloadHint, joinCluster, noteListeners } from './join.ts';
 import { addressQuestion, requireAnswer } from './questions.ts';
 

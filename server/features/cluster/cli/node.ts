@@ -1,10 +1,12 @@
-// `akamu node …`: shows a node's identity, rotates its key, and registers or removes nodes.
+// `akamu node …`: shows a node's identity, rotates its key, registers or removes nodes, and overrules
+// a node's caution, after saying what follows.
 // Invariant: only `identity` works while the server is down, and it changes nothing then.
 
 import { Schema } from '../../../../core/crdt/schema.ts';
 import type { NodeDescriptor } from '../../../../core/gossip/members/descriptor.ts';
 import { explainError, withContext } from '../../../../core/lib/explanation.ts';
 import { parseJson } from '../../../../core/lib/json.ts';
+import { formatTime } from '../../../../core/lib/time.ts';
 import { readTextFile } from '../../../../io/files/operator-file.ts';
 import { readDescriptor } from '../../../../io/peer/identity/descriptor.ts';
 import { NODE_ID } from '../../../../io/peer/identity/node-id.ts';
@@ -17,12 +19,16 @@ import {
   type OptionValues,
   textOption,
 } from '../../../cli/command.ts';
-import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
+import { confirm, findServer, report, show, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { renderErrors } from '../../../config/error.ts';
 import { loadConfig } from '../../../config/load.ts';
 import { nodeName } from '../../../health/check.ts';
 import type { ClusterStatus } from '../schemas.ts';
+
+const STOP_WAITING =
+  'This node will serve without the data that it is missing. Revoked certificates may then be ' +
+  'reported as good. Stop waiting? Type yes to confirm: ';
 
 export const LOG_ENDED = {
   problem: 'the issuance log has lost its majority',
@@ -151,4 +157,50 @@ function pageOf(json: unknown): string {
     ['certificate', `ECDSA P-256 ${read.certificate.slice(0, 24)}…`],
   ] as const;
   return rows.map(([name, value]) => `${name.padEnd(13)}${value}\n`).join('');
+}
+
+export async function stopWaiting(values: OptionValues, context: Context): Promise<ExitCode> {
+  const server = await findServer(values, context);
+  const { awaitsData, source } = await callRoute(server, 'GET /admin/gossip/status', {}, 'members');
+  // Otherwise the server refuses, and says why.
+  const mayStop = awaitsData && source === null;
+  if (mayStop) await warnOfHeld(server, context);
+  if (mayStop && !(await confirm(values, context, STOP_WAITING, 'the node is still waiting')))
+    return EXIT.failure;
+  const result = await callRoute(server, 'POST /admin/gossip/stop-waiting', {}, 'missingPeers');
+  report(values, context, result, ({ missingPeers }) => {
+    const next =
+      missingPeers.length > 0
+        ? '\nnext: start, remove or unlist the missing nodes; see: akamu status'
+        : '';
+    return `this node now serves, although its data may be incomplete${next}`;
+  });
+  return EXIT.ok;
+}
+
+/** The node's earlier journal may be all that is left of the cluster's revocations. */
+async function warnOfHeld(server: AdminServer, context: Context): Promise<void> {
+  const { journals } = await callRoute(server, 'GET /admin/journal/held', {}, 'journals');
+  const summaries = journals.flatMap(({ summary }) => summary || []);
+  if (summaries.length === 0) return;
+  warn(context, {
+    problem: `this node holds ${summaries.join(' and ')} from an earlier journal`,
+    fix: "unless they are a thief's, put them in force before it serves",
+    command: 'akamu journal held --apply',
+  });
+}
+
+export async function confirmClock(values: OptionValues, context: Context): Promise<ExitCode> {
+  const server = await findServer(values, context);
+  const question =
+    `Is it ${formatTime(Date.now())} (UTC) now? The node will sign with this date even if its peers ` +
+    'disagree, and carry out the recalls and pruning that are due. Type yes to confirm: ';
+  if (!(await confirm(values, context, question, 'the clock was not confirmed')))
+    return EXIT.failure;
+  const body = { timeMs: Date.now() };
+  const result = await callRoute(server, 'POST /admin/clock/confirm', body, 'timeMs');
+  report(values, context, result, ({ timeMs }) => {
+    return `the node trusts its clock, which shows ${formatTime(timeMs)}`;
+  });
+  return EXIT.ok;
 }

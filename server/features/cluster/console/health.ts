@@ -3,7 +3,7 @@
 // CLI and the findings (../checks.ts) report the same problems, but the findings excuse a restart.
 // Never here: the cluster's rules (core/features/cluster/commands.ts says what the answer holds).
 
-import { DUPLICATE_FIX } from '../../../../core/gossip/members/duplicates.ts';
+import { DUPLICATE_FIX, DUPLICATE_REASON } from '../../../../core/gossip/members/duplicates.ts';
 import { explainOtherProtocol } from '../../../../core/gossip/versions/protocol.ts';
 import type { Advice, NextStep } from '../../../../core/lib/explanation.ts';
 import { formatDuration, formatOffset, pluralize } from '../../../../core/lib/time.ts';
@@ -11,7 +11,6 @@ import { OUTDATED_PEER, OUTDATED_SECRET } from '../../../../io/peer/contact-erro
 import { ONE_WAY_FIX, oneWayText } from '../../../../io/peer/one-way-links.ts';
 import { hostOf, type Tone } from '../../../console/format.ts';
 import { nodeName, removalCommand } from '../../../health/check.ts';
-import { reportsDuplicate } from '../duplicate-reason.ts';
 import type { ClusterStatus, MemberStatus } from '../schemas.ts';
 import { driftText, oddNodes } from './drift.ts';
 
@@ -331,4 +330,9 @@ function because({ reasons }: ClusterStatus, url: string): string {
 
 function isSkewed({ clockSkewSecs }: MemberStatus): boolean {
   return Math.abs(clockSkewSecs ?? 0) > MAX_SKEW_SECS;
+}
+
+/** A peer's 503 response has only text to show that it is a duplicate. */
+export function reportsDuplicate(reason: string | null | undefined): boolean {
+  return reason?.includes(DUPLICATE_REASON) ?? false;
 }

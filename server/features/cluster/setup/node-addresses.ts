@@ -1,14 +1,20 @@
-// Chooses the hosts for a load balancer's configuration.
-// Invariant: every name that it returns resolves on this machine.
+// Finds the addresses of nodes: the hosts for a load balancer, and this host's own towards the cluster.
+// Invariant: every name that it returns resolves on this machine. A trial connection sends no data.
 
 import { lookup } from 'node:dns/promises';
-import { isIP } from 'node:net';
+import { once } from 'node:events';
+import { connect, isIP } from 'node:net';
+import { errorCode } from '../../../../core/lib/errors.ts';
 import type { Explained } from '../../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost, ownAddresses } from '../../../../io/own-addresses.ts';
 import { printable } from '../../../../io/printable.ts';
+import { stableAddress } from '../../../../io/stable-address.ts';
+import { portOf } from '../../../config/node/checks.ts';
 import { hostOf } from '../../../config/peer-address.ts';
 import type { ClusterStatus, MemberStatus } from '../schemas.ts';
+
+const TIMEOUT_MS = 5_000;
 
 type Lookup = (name: string) => Promise<{ readonly address: string }>;
 
@@ -76,4 +82,28 @@ async function resolveHost(host: string, resolve: Lookup): Promise<ResolvedHost 
   // Debian maps the host's own name to 127.0.1.1.
   const address = isLoopbackHost(found) ? ownAddresses()[0]?.address : found;
   return address === undefined ? undefined : { host, address };
+}
+
+/** The local address of a connection to the first URL that accepts one, or why none did. */
+export async function routeTo(
+  urls: readonly string[],
+): Promise<Record<'url' | 'address', string> | { readonly failures: readonly string[] }> {
+  const failures: string[] = [];
+  for (const url of urls) {
+    try {
+      return { url, address: stableAddress(await localAddress(url)) };
+    } catch (error) {
+      failures.push(`${url} (${errorCode(error) ?? 'timed out'})`);
+    }
+  }
+  return { failures };
+}
+
+async function localAddress(url: string): Promise<string> {
+  const socket = connect({ host: hostOf(url), port: portOf(new URL(url)), timeout: TIMEOUT_MS });
+  socket.once('timeout', () => socket.destroy(new Error('timed out')));
+  await once(socket, 'connect');
+  const address = socket.localAddress!;
+  socket.destroy();
+  return address;
 }

@@ -33,7 +33,6 @@ import { serviceUser } from '../server-user.ts';
 import { passwordGrants } from '../service-access.ts';
 import { volumeFailure } from '../volume-check.ts';
 import { InstalledService, runAsService } from './installed-service.ts';
-import { mountUnitsFor, writablePathFor } from './journal-volume.ts';
 import { earlierCopyNote, installProgram, linkMissesNode, MAIN, type Program } from './program.ts';
 import {
   copyFiles,
@@ -55,7 +54,7 @@ import {
   type System,
   servicePaths,
 } from './system.ts';
-import { MARKER, unitText } from './unit.ts';
+import { MARKER, mountUnitsFor, unitText, writablePathFor } from './unit.ts';
 
 export interface Installation {
   readonly loaded: LoadedConfig & { readonly file: string };

@@ -1,9 +1,12 @@
 // The systemd unit that `akamu service install` writes: deploy/akamu.service with this host's paths.
-// Invariant: a path stays one word, whatever characters it contains.
+// Invariant: a path stays one word, whatever characters it contains. The unit never requires the
+// journal's volume: systemd looks up each of ReadWritePaths before it runs the service, fails if one is
+// missing, unless that starts with "-", and waits forever if one hangs.
 
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { MAIN, type Program } from './program.ts';
+import { isWithin, type System } from './system.ts';
 
 /** Marks a file that a later installation may replace. */
 export const MARKER = '# Created by: akamu service install';
@@ -38,4 +41,23 @@ export function unitText(
 /** Quotes as in systemd.syntax(7), and escapes specifiers. */
 function word(path: string): string {
   return /^[\w@+./-]+$/.test(path) ? path : JSON.stringify(path).replaceAll('%', '%%');
+}
+
+/**
+ * The path for ReadWritePaths. If it is above the mount point, systemd does not touch the volume. Any
+ * other parent than /mnt would expose system files, or the removable medium with the root key.
+ */
+export function writablePathFor({ root }: System, directory: string): string {
+  const parent = join(root, 'mnt');
+  return isWithin(parent, directory) ? parent : directory;
+}
+
+/** The units that could mount the directory, named as in systemd.unit(5). They need not exist. */
+export function mountUnitsFor(directory: string): readonly string[] {
+  if (directory === dirname(directory)) return [];
+  const name = directory
+    .slice(1)
+    .replace(/^\.|[^\w:./]/gu, (text) => Buffer.from(text).toString('hex').replace(/../g, '\\x$&'))
+    .replaceAll('/', '-');
+  return [...mountUnitsFor(dirname(directory)), `${name}.mount`];
 }

@@ -7,7 +7,7 @@ import type { Test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drain, listen } from '../../../../io/http/listen.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import { DRY_RUN } from '../../../api/dry-run.ts';
+import { DRY_RUN } from '../../../api/headers.ts';
 import { RELEASE_PARAMETER } from '../../../api/release.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 
