@@ -3,7 +3,7 @@
 // Response schemas allow unknown members, so that generated clients survive an upgrade.
 
 import { done } from '../../core/runtime/result.ts';
-import { ERROR } from './error-schema.ts';
+import { ERROR } from './errors.ts';
 import { type Route, route } from './route.ts';
 import { map, type Returns, type Schema } from './schema.ts';
 import type { Member, Shape } from './shape.ts';

@@ -1,10 +1,9 @@
 // The commands that belong to no feature.
 
 import type { Command } from './command.ts';
-import { printCompletion } from './completion.ts';
 import { CONFIG, JSON_OPTION, SERVER_CONFIG } from './options.ts';
 import { showReadiness } from './ready.ts';
-import { SHELLS } from './shells.ts';
+import { printCompletion, SHELLS } from './shells.ts';
 import { startServer } from './start-server.ts';
 
 /** `commands` returns the whole table, which includes these. */

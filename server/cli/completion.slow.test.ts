@@ -9,7 +9,7 @@ import * as assert from 'uvu/assert';
 import { skip } from '../../core/testing/skip.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { COMMANDS } from '../commands.ts';
-import { SHELLS, type Shell } from './shells.ts';
+import { SHELLS } from './shells.ts';
 import { runCommand } from './testing/command.ts';
 
 const FILES = 'my file.toml';
@@ -54,7 +54,7 @@ words=(akamu ${words.map(quoted).join(' ')}); CURRENT=$#words; PREFIX=$words[-1]
   fish: (words) => `source ./script; complete -C ${quoted(['akamu', ...words].join(' '))}`,
 };
 
-for (const shell of Object.keys(SHELLS) as Shell[]) {
+for (const shell of Object.keys(SHELLS) as keyof (typeof SHELLS)[]) {
   if (spawnSync(shell, ['-c', 'true']).status !== 0) {
     skip(test, `completion in ${shell}`, `${shell} is not installed`);
     continue;

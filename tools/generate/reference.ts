@@ -1,7 +1,7 @@
 // The manual's reference tables, generated from the program's own declarations.
 // Invariant: only the text between a table's two markers changes.
 
-import { ADMIN_ERRORS } from '../../server/api/error-schema.ts';
+import { ADMIN_ERRORS } from '../../server/api/errors.ts';
 import { loadSchema } from '../../server/config/schema.ts';
 import { isSection, type SettingTable } from '../../server/config/setting/setting.ts';
 import { FEATURES } from '../../server/features.ts';

@@ -1,11 +1,12 @@
-// `akamu audit`: shows the audit log of all nodes, and verifies that no line was changed or
-// removed. Invariant: hash chains are verified here, from the stored lines, not by the queried
+// `akamu audit`: shows and exports the audit log of all nodes, and verifies that no line was changed
+// or removed. Invariant: hash chains are verified here, from the stored lines, not by the queried
 // node. Never here: which events are logged (server/features/audit/audit-log.ts).
 
 import { isFork } from '../../../core/features/audit/page.ts';
 import type { NodeNames } from '../../../core/gossip/contract.ts';
-import { plainJson, printable, truncateList, wrap } from '../../../io/printable.ts';
+import { plainJson, printable, quote, truncateList, wrap } from '../../../io/printable.ts';
 import { MAX_ITEMS } from '../../api/find.ts';
+import { AdminFailure } from '../../cli/admin-client.ts';
 import {
   type Context,
   EXIT,
@@ -16,14 +17,16 @@ import {
   UsageError,
 } from '../../cli/command.ts';
 import { splitPhrase, wrapLine } from '../../cli/layout.ts';
+import { writeNewFile } from '../../cli/new-file.ts';
 import { withProgress } from '../../cli/progress.ts';
 import { readRouteOptions } from '../../cli/route-options.ts';
-import { fetchPages } from '../../cli/search-results.ts';
-import { findServer, warnIfGiven } from '../../cli/server-command.ts';
+import { fetchPages, timeOption } from '../../cli/search-results.ts';
+import { findServer, printError, warnIfGiven } from '../../cli/server-command.ts';
 import { downloadChain, fetchNodeNames, listChains, resolveNodeId } from './download.ts';
+import { positionLines } from './feed.ts';
 import { chainLabel, withNodeNames, writerName } from './node-names.ts';
 import { AUDIT_FILTERS } from './parameters.ts';
-import type { AuditLine } from './queries.ts';
+import { type AuditLine, isSelected } from './queries.ts';
 import { newestFirst, otherFields, sentenceText, valueText } from './sentences.ts';
 import { verifyChains } from './verify-chain.ts';
 import { type Verdict, verifyFile } from './verify-copy.ts';
@@ -146,4 +149,47 @@ function entryText(line: AuditLine, names: NodeNames, width: number | undefined)
 /** The words of a text, with long lists of names broken after their commas. */
 function splitLongWords(text: string, width: number): readonly string[] {
   return text.split(' ').flatMap((word) => splitPhrase(word, width));
+}
+
+/** Exits with 1 if a stored chain is broken, which the file, with its fresh hashes, may not show. */
+export async function exportAudit(values: OptionValues, context: Context): Promise<ExitCode> {
+  const file = textOption(values, 'FILE')!;
+  const sinceMs = timeOption(values, 'since') ?? 0;
+  const server = await findServer(values, context);
+  const prefix = textOption(values, 'node');
+  const node = prefix && (await resolveNodeId(server, prefix));
+  const stored = await listChains(server);
+  const chains = stored.chains.filter((name) => isSelected(name, { node }));
+  if (node && ![...chains, ...stored.headless].some((name) => name.startsWith(node))) {
+    throw new AdminFailure({
+      problem: `node ${quote(node)} has no audit log`,
+      fix: 'to see the nodes, run',
+      command: 'akamu cluster status',
+    });
+  }
+  let count = 0;
+  async function* chunks(): AsyncGenerator<string> {
+    for (const chain of chains) {
+      // Take every line after the first match, so that a clock that was set back leaves no gap.
+      let hasStarted = false;
+      for await (const { pages } of downloadChain(server, chain)) {
+        const lines = pages
+          .flatMap((page) => positionLines({ ...page, chain }))
+          .filter(({ atMs }) => (hasStarted ||= atMs >= sinceMs));
+        count += lines.length;
+        yield lines.map(({ text }) => `${text}\n`).join('');
+      }
+    }
+  }
+  await writeNewFile(file, chunks());
+  context.stderr(`wrote ${count} ${count === 1 ? 'entry' : 'entries'} to ${printable(file)}\n`);
+  const verdicts = await verifyChains(chains, (chain) => downloadChain(server, chain));
+  if (stored.headless.length === 0 && verdicts.every(({ faults }) => faults.length === 0))
+    return EXIT.ok;
+  printError(context, {
+    problem: 'some stored entries are changed or missing',
+    fix: 'run',
+    command: 'akamu audit verify',
+  });
+  return EXIT.failure;
 }

@@ -40,7 +40,7 @@ export const AUDIT_COMMANDS: readonly Command[] = [
       doc: 'File to create. It is compressed if its name ends in .gz.',
     },
     options: [...SERVER_OPTIONS, ...routeOptions(AUDIT_FILTERS, ['since', 'node'])],
-    run: lazy(async () => (await import('./export.ts')).exportAudit),
+    run: lazy(async () => (await import('./cli.ts')).exportAudit),
   },
   {
     words: ['audit', 'verify'],

@@ -3,7 +3,7 @@
 
 import { DAY_MS, formatDuration } from '../../../core/lib/time.ts';
 import { type Check, check } from '../../health/check.ts';
-import { nightlySinceMs } from '../installation/systemd/backup-timer.ts';
+import { nightlySinceMs } from '../installation/systemd/installed-service.ts';
 import { type System, thisSystem } from '../installation/systemd/system.ts';
 import { ownBackups } from './last-backup.ts';
 

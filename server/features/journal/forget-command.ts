@@ -2,20 +2,33 @@
 // that instead (forgetting.ts). It is for the operator who has restored a backup to undo a thief's work.
 // Invariant: it holds the database's lock, so the node is stopped, and it changes no journal itself.
 
-import { isSelected, type LostSelection } from '../../../core/features/journal/forgetting.ts';
+import {
+  decideForgetting,
+  hasPeriod,
+  isInPeriod,
+  isSelected,
+  type LostSelection,
+  type Restored,
+} from '../../../core/features/journal/forgetting.ts';
+import { revokedSerialOf } from '../../../core/features/journal/lost-certificates.ts';
 import { summarize, withdrawalLines } from '../../../core/features/journal/withdrawals.ts';
+import { matchSerial, serialDigits, serialOf } from '../../../core/lib/serial.ts';
 import { pluralize } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
+import { quote } from '../../../io/printable.ts';
 import type { Store } from '../../../io/store/store.ts';
 import {
   type Context,
   EXIT,
   type ExitCode,
+  listOption,
   type OptionValues,
   systemUser,
   textOption,
+  UsageError,
 } from '../../cli/command.ts';
+import { timeOption } from '../../cli/search-results.ts';
 import {
   confirm,
   note,
@@ -28,7 +41,6 @@ import type { Config } from '../../config/config.ts';
 import { stampText } from '../../node/journal/lines.ts';
 import { openStopped } from '../../node/store.ts';
 import type { Warn } from '../ca/marker.ts';
-import { parseSelection, resolveSelection } from './forget-selection.ts';
 import {
   planForgetting,
   readRequest,
@@ -39,6 +51,8 @@ import {
 import { findJournals, readHeld, readHistory } from './history.ts';
 import { readLoss } from './loss.ts';
 import { previewHeld } from './preview.ts';
+
+const LIST_THEM = { fix: 'list the revocations with', command: 'akamu journal forget --dry-run' };
 
 const QUESTION =
   'The certificates, keys and tokens marked "forget" will be valid again. Forget this? Type yes to confirm: ';
@@ -129,4 +143,56 @@ function explainKept(count: number): string {
 async function refuseIfReplayed(store: Store): Promise<void> {
   if (Object.keys((await readLoss(store))?.reapplied ?? {}).length === 0) return;
   throw new OperatorError({ problem: 'the node has already replayed its journal', fix: TOO_LATE });
+}
+
+/** The serial numbers are as the operator typed them. */
+export function parseSelection(values: OptionValues): LostSelection {
+  const serials = listOption(values, 'serial');
+  const isEmpty = values.has('serial') && serials.length === 0;
+  const invalid = isEmpty ? '' : serials.find((text) => serialOf(text) === undefined);
+  if (invalid !== undefined) {
+    throw new UsageError(`--serial must be a hexadecimal serial number, not ${quote(invalid)}`);
+  }
+  const sinceMs = timeOption(values, 'since');
+  const untilMs = timeOption(values, 'until');
+  if ((sinceMs ?? -Infinity) >= (untilMs ?? Infinity)) {
+    throw new UsageError('--since must be earlier than --until');
+  }
+  return {
+    serials,
+    ...(sinceMs !== undefined && { sinceMs }),
+    ...(untilMs !== undefined && { untilMs }),
+  };
+}
+
+/** Completes the serial numbers. One that matches nothing, not even what is forgotten anyway, is an error. */
+export function resolveSelection(typed: LostSelection, restored: Restored): LostSelection {
+  const { lost, pending } = decideForgetting(SCHEMA, restored, {});
+  if (hasPeriod(typed) && !lost.some((each) => isInPeriod(typed, each))) {
+    throw new OperatorError({
+      problem: 'no revocation that would be kept is in this period',
+      ...LIST_THEM,
+    });
+  }
+  const serials = new Set([
+    ...lost.map(({ serial }) => serial),
+    ...pending.flatMap(({ entry }) => revokedSerialOf(restored.entries.get(entry)!) ?? []),
+  ]);
+  const known = [...serials].map((serial) => ({ serial }));
+  return { ...typed, serials: (typed.serials ?? []).map((text) => fullSerial(text, known)) };
+}
+
+function fullSerial(text: string, known: readonly { readonly serial: string }[]): string {
+  const [only, other] = matchSerial(text, known);
+  if (only === undefined) {
+    throw new OperatorError({
+      problem: `no revocation to forget matches --serial ${quote(text)}`,
+      ...LIST_THEM,
+    });
+  }
+  if (other === undefined) return only.serial;
+  throw new OperatorError({
+    problem: `more than one serial number starts with ${serialDigits(text)}`,
+    fix: 'give more digits',
+  });
 }

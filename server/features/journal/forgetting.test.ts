@@ -10,7 +10,7 @@ import { explanationText } from '../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { addEntry, entriesFor, type JournalEntries } from '../../../core/runtime/journal.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
-import { parseSelection, resolveSelection } from './forget-selection.ts';
+import { parseSelection, resolveSelection } from './forget-command.ts';
 import {
   applyRequest,
   planForgetting,

@@ -1,10 +1,10 @@
 // What a database has lost by going back: how it is found, stored and described, and when it is over.
 // Invariant: it is stored in the database as a local record, so a backup of that database has it too.
 
-import { replicaFrom } from '../../../core/crdt/metadata.ts';
+import { NO_DIGEST, replicaFrom } from '../../../core/crdt/metadata.ts';
 import { NO_EVENT, type RecordKey } from '../../../core/crdt/record.ts';
 import { storedVector, vectorOf } from '../../../core/crdt/replica.ts';
-import { LOST_ROWS } from '../../../core/crdt/scrub.ts';
+import { LOST_ROWS, lostRowsRecord } from '../../../core/crdt/scrub.ts';
 import {
   count,
   dictionary,
@@ -47,6 +47,9 @@ import {
 import type { Expected } from '../../node/journal/sources.ts';
 import { readStamp } from '../../node/journal/stamped-store.ts';
 
+/** Rows that a node without peers has lost. This is only in the database, so a restore ends it. */
+const isLostRows = object({ foundMs: time, reapplied: optional(dictionary(count)) });
+
 /** A node's database, or a backup. */
 export interface Database extends Pick<Store, 'load'> {
   meta(): Promise<Iterable<readonly [string, string]>>;
@@ -65,7 +68,7 @@ export interface Loss {
   readonly records: readonly LostRecord[];
   /** What replays have put back in force. */
   readonly reapplied: Counts;
-  /** When single rows were found to be missing or changed. It is stored apart (lost-rows.ts). */
+  /** When single rows were found to be missing or changed. It is stored apart. */
   readonly rowsFoundMs?: number;
   /** An accepted loss stays stored, because an unwritable journal would report it again. */
   readonly isAccepted?: boolean;
@@ -267,4 +270,32 @@ async function stillLost(
     if (!rows.some(isRevocation ? showsRevocation : Boolean)) lost.push(record);
   }
   return lost;
+}
+
+/** Adds the rows that the database has lost, if any, to what it has lost by going back. */
+export async function withLostRows(
+  loss: Loss | undefined,
+  database: Database,
+): Promise<Loss | undefined> {
+  const rows: unknown = (await database.load([LOST_ROWS]))[0]?.fields;
+  if (!isLostRows(rows)) return loss;
+  const reapplied = { ...loss?.reapplied };
+  for (const [noun, more] of Object.entries(rows.reapplied ?? {}))
+    reapplied[noun] = (reapplied[noun] ?? 0) + more;
+  return { ...NO_LOSS, ...loss, reapplied, rowsFoundMs: rows.foundMs };
+}
+
+export function saveLostRows(store: Store, reapplied: Counts): Promise<void> {
+  const fields = { ...lostRowsRecord(Date.now()).fields, reapplied };
+  const records = [{ ...LOST_ROWS, fields, dot: NO_EVENT }];
+  return store.commit({ records, forget: [], meta: new Map() });
+}
+
+/** A write to a database that has gone back stores a newer digest, which would show that loss twice. */
+export function discardDigest(store: Store): Promise<void> {
+  return store.commit({ records: [], forget: [], meta: NO_DIGEST });
+}
+
+export function acceptLostRows(store: Store): Promise<void> {
+  return store.commit({ records: [], forget: [LOST_ROWS], meta: new Map() });
 }

@@ -17,8 +17,7 @@ import { previewReplay } from '../../node/journal/replay.ts';
 import type { Warn } from '../ca/marker.ts';
 import type { HeldJournal } from './held.ts';
 import { expectedIn, findJournals, readHeld, readHistory } from './history.ts';
-import { type Database, findLoss, type Loss, readLoss } from './loss.ts';
-import { withLostRows } from './lost-rows.ts';
+import { type Database, findLoss, type Loss, readLoss, withLostRows } from './loss.ts';
 
 export interface JournalPreview {
   /** What the backup lacks, as far as this host can tell. */

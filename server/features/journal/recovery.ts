@@ -23,8 +23,7 @@ import { SECRET_FINGERPRINT } from '../cluster/node-secret.ts';
 import { digestKey } from '../cluster/options.ts';
 import { applyRequest } from './forgetting.ts';
 import { expectedIn, type History } from './history.ts';
-import { describeLoss, findLoss, saveLoss } from './loss.ts';
-import { discardDigest } from './lost-rows.ts';
+import { describeLoss, discardDigest, findLoss, saveLoss } from './loss.ts';
 
 const PROGRESS_MS = 2_000;
 

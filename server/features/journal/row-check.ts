@@ -25,8 +25,7 @@ import { replayInto } from '../../node/journal/replay.ts';
 import type { Source } from '../../node/journal/sources.ts';
 import type { StampedStore } from '../../node/journal/stamped-store.ts';
 import { scanRecords } from '../../node/scan-records.ts';
-import { unlessStopped } from './loss.ts';
-import { saveLostRows } from './lost-rows.ts';
+import { saveLostRows, unlessStopped } from './loss.ts';
 
 const CHECK_ACTION = 'compare the database with its journal';
 

@@ -8,9 +8,6 @@ export const operatorsFeature: Feature = {
   checks: async () => (await import('./checks.ts')).OPERATOR_CHECKS,
   commands: OPERATOR_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
-  routes: async () => [
-    ...(await import('./session-routes.ts')).SESSION_ROUTES,
-    ...(await import('./routes.ts')).OPERATOR_ROUTES,
-  ],
+  routes: async () => (await import('./routes.ts')).OPERATOR_ROUTES,
   pages: async () => (await import('./pages.ts')).OPERATOR_PAGES,
 };

@@ -1,11 +1,19 @@
-// Admin routes for managing operators. Invariant: a token is generated here, returned once, and
+// Admin routes for operators and their sessions. Invariant: a token is generated here, returned once, and
 // never stored. Never here: operator records and authentication rules (core/features/operators).
 
 import { ROLES } from '../../../core/lib/role.ts';
 import { done, type Result } from '../../../core/runtime/result.ts';
 import { route } from '../../api/route.ts';
 import { BadRequest, type Member, optionalText } from '../../api/shape.ts';
-import { DISABLED_OPERATOR, OPERATOR, OPERATOR_WITH_TOKEN, OPERATORS } from './schemas.ts';
+import {
+  CALLER,
+  DISABLED_OPERATOR,
+  LOGIN,
+  LOGOUT,
+  OPERATOR,
+  OPERATOR_WITH_TOKEN,
+  OPERATORS,
+} from './schemas.ts';
 import { newToken, TOKEN_DAYS } from './token.ts';
 
 declare module '../../api/route.ts' {
@@ -46,6 +54,46 @@ const CERTIFICATE = optionalText(
 );
 
 export const OPERATOR_ROUTES = [
+  route({
+    method: 'POST',
+    path: '/admin/session',
+    minRole: 'nobody',
+    description: 'Log in and set a session cookie.',
+    returns: LOGIN,
+    body: {
+      token: optionalText('akamu_…', 'An operator token.'),
+      first: optionalText(
+        '…',
+        'Instead of a token: the secret from the one-time login link that a new node prints.',
+      ),
+    },
+    run: async ({ authenticator, message, body: { token, first } }) => {
+      if (token !== undefined) return authenticator.begin(message, token);
+      if (first !== undefined) return authenticator.beginFirst(message, first);
+      throw new BadRequest('missing field "token"', 'send {"token": "akamu_…"}');
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/session',
+    syncsFirst: false,
+    minRole: 'auditor',
+    isByCa: true,
+    description: "Get the caller's name, role and CA restriction.",
+    returns: CALLER,
+    run: async ({ caller: { id = null, name, role, cas = null } }) => {
+      return done({ id, name, role, cas });
+    },
+  }),
+  route({
+    method: 'DELETE',
+    path: '/admin/session',
+    minRole: 'auditor',
+    isByCa: true,
+    description: "Log out. Ends all of the operator's sessions on every node.",
+    returns: LOGOUT,
+    run: ({ authenticator, message, caller }) => authenticator.end(message, caller),
+  }),
   route({
     method: 'GET',
     path: '/admin/operators',

@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { listDetails } from '../../health/details.ts';
+import { listDetails } from '../../health/check.ts';
 import { adviceCard, findingsCard } from './findings-card.ts';
 import { backupText, coverageText, detailLines } from './findings-text.ts';
 import type { ShownFinding } from './schemas.ts';

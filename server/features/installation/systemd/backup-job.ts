@@ -10,8 +10,7 @@ import { writeNewPassphrase } from '../../../../io/pki/crypto/random-passphrase.
 import { formatDate } from '../../../../io/printable.ts';
 import type { Context } from '../../../cli/command.ts';
 import { note, warn } from '../../../cli/server-command.ts';
-import { BACKUP_TIMER } from './backup-timer.ts';
-import { optionValue, readUnit } from './installed-service.ts';
+import { BACKUP_TIMER, optionValue, readUnit } from './installed-service.ts';
 import { installFile, makeDirectory, type System } from './system.ts';
 
 /** The job in effect. An operator's own unit may name no directory or passphrase. */

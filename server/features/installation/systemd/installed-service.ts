@@ -1,13 +1,18 @@
 // What the installed unit and its drop-ins say about the service: its user, and the files that its
 // sandbox hides or makes read-only (systemd.exec(5)). It reads the files, so systemd need not run.
 
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { DEFAULT_CONFIG_FILE } from '../../../config/load.ts';
 import { HIDDEN, isWithin, lookUp, SERVICE_USER, type System, servicePaths } from './system.ts';
+
+export const BACKUP_TIMER = 'akamu-backup.timer';
+
+/** A word of OnCalendar that selects weekdays, dates or longer periods: systemd.time(7). */
+const SKIPS_DAYS = /^(?:mon|tue|wed|thu|fri|sat|sun|weekly|quarterly|yearly|\w*annually)|[-~]\d/i;
 
 /** The settings for which systemd creates a directory, and where. */
 const MANAGED = {
@@ -216,4 +221,15 @@ function ifReadable<T>(read: () => T): T | undefined {
     if (errorCode(error) === 'EACCES' || errorCode(error) === 'ENOENT') return undefined;
     throw error;
   }
+}
+
+/** When the timer was enabled. Undefined unless it runs daily, for the node with this config file. */
+export function nightlySinceMs(system: System, configFile: string): number | undefined {
+  const units = dirname(servicePaths(system).unit);
+  const link = join(units, 'timers.target.wants', BACKUP_TIMER);
+  if (!existsSync(link) || !InstalledService.find(configFile, system)) return undefined;
+  const settings = readUnit(join(units, BACKUP_TIMER), readFileSync(link, 'utf8'));
+  const calendar = settings.get('OnCalendar') ?? [];
+  const skipsDays = calendar.length === 0 || calendar.some((word) => SKIPS_DAYS.test(word));
+  return calendar.includes('daily') || !skipsDays ? lstatSync(link).mtimeMs : undefined;
 }

@@ -14,8 +14,7 @@ import type { Config } from '../../../config/config.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
 import { hasNotedBackup } from '../backup-time.ts';
 import { type BackupJob, installBackupJob } from './backup-job.ts';
-import { BACKUP_TIMER } from './backup-timer.ts';
-import { InstalledService } from './installed-service.ts';
+import { BACKUP_TIMER, InstalledService } from './installed-service.ts';
 import { isCredential, lookUp, mustRun, type System, servicePaths } from './system.ts';
 
 /** How long a new node may take to copy its cluster's data. */
