@@ -78,13 +78,6 @@ for (const UMASK of ['0o000', '0o077']) {
   });
 }
 
-test('the private cache of an earlier release is replaced', () => {
-  fs.mkdirSync(cache, 0o700);
-  fs.mkdirSync(join(cache, 'earlier'));
-  run();
-  assert.equal(modes(), [0o755, 0o755, 0o644]);
-});
-
 testAsRoot('a cache that belongs to another user than the program is not used', () => {
   run();
   fs.chownSync(cache, 1, 0);

@@ -2,7 +2,7 @@
 // Invariant: only a user who can replace the program can write its cache, because Node.js runs what
 // it finds there. So the cache is inside the installation, the owner fills it, and others only read.
 
-import { chmodSync, lstatSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { enableCompileCache, flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 
@@ -18,7 +18,7 @@ export function useCompileCache(programDirectory: string): void {
     // Only a portable cache is shared, and Node.js ignores `portable` together with `readOnly`.
     // So file permissions must keep a reader from writing, and they stop neither of these users.
     if (!fills && (uid === owner || uid === 0)) return;
-    if (fills) create(directory);
+    if (fills) mkdirSync(directory, { recursive: true, mode: 0o755 });
     const stats = lstatSync(directory);
     if (!stats.isDirectory() || stats.uid !== owner || (stats.mode & 0o022) !== 0) return;
     const options = { directory, portable: true, readOnly: false };
@@ -29,13 +29,6 @@ export function useCompileCache(programDirectory: string): void {
   } finally {
     process.umask(umask);
   }
-}
-
-/** Replaces the private cache of release 0.10, whose subdirectories may have any mode. */
-function create(directory: string): void {
-  const mode = lstatSync(directory, { throwIfNoEntry: false })?.mode ?? 0;
-  if ((mode & 0o777) === 0o700) rmSync(directory, { recursive: true });
-  mkdirSync(directory, { recursive: true, mode: 0o755 });
 }
 
 /** Node.js writes files that only their owner can read. */

@@ -22,23 +22,13 @@ onEachDatabase('policy sections that match no client', {
     assert.equal(await fixesFor([ACCOUNT, 'manual'], ['fleet', 'old', 'listed'], reader), []);
   },
 
-  'any other gets the likely name': async ({ reader, write }) => {
-    const similar = Array.from({ length: 600 }, (_, at) => eabKeyOf(at + 3, `fl-${at}`));
-    await write(accountOf(1, ACCOUNT), eabKeyOf(2, 'fleet'), ...similar);
-    const url = `https://ca.test/acme/account/${ACCOUNT}`;
-    for (const name of [ACCOUNT.toLowerCase(), ACCOUNT.slice(1), ACCOUNT.slice(0, -1), url]) {
-      assert.equal(await fixesFor([name], [], reader), [
-        `did you mean [policy.accounts.${ACCOUNT}]?`,
-      ]);
-    }
-    for (const name of ['Fleet', 'felet', 'fleets', 'flet']) {
-      assert.equal(await fixesFor([], [name], reader), ['did you mean [policy.bindings.fleet]?']);
-    }
+  'any other gets the likely name, or how to check it': async ({ reader, write }) => {
+    await write(accountOf(1, ACCOUNT), eabKeyOf(2, 'fleet'));
     assert.equal(await fixesFor(['Manual', 'fleet', '%'], ['fleet', 'Fleet', 'manual'], reader), [
       'did you mean [policy.accounts.manual]?',
       'did you mean [policy.bindings.fleet]?',
       'check the ID with: akamu account list',
-      'did you mean [policy.bindings.fleet]?',
+      'check the ID with akamu eab list, and create the key or remove this section',
       'did you mean [policy.accounts.manual]?',
     ]);
   },

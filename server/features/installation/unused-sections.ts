@@ -11,17 +11,16 @@ import type { Config } from '../../config/config.ts';
 import { headerOf } from '../../config/lifted-restrictions.ts';
 import type { Violation } from '../../config/violation.ts';
 import { type Check, check } from '../../health/check.ts';
-import { patternOf } from '../certificates/queries/patterns.ts';
 
 const TABLES = {
   accounts: { kind: ACCOUNT.name, noun: 'account', next: 'check the ID with: akamu account list' },
-  bindings: { kind: EAB.name, noun: 'EAB key', next: 'create the key, or remove this section' },
+  bindings: {
+    kind: EAB.name,
+    noun: 'EAB key',
+    next: 'check the ID with akamu eab list, and create the key or remove this section',
+  },
 } as const;
 type Table = keyof typeof TABLES;
-
-/** Each suggestion reads all IDs of a kind. */
-const MAX_SUGGESTIONS = 10;
-const MAX_CANDIDATES = 5_000;
 
 export const UNUSED_SECTIONS_CHECK: Check = check({
   finds: {
@@ -50,9 +49,8 @@ export async function unusedSections(config: Config, reader?: Reader): Promise<V
   const found: Violation[] = [];
   for (const table of ['accounts', 'bindings'] as const) {
     const names = [...config.policy[table].keys()];
-    for (const [index, name] of (await unknownAmong(names, table, config, reader)).entries()) {
-      const source = index < MAX_SUGGESTIONS ? reader : undefined;
-      const likely = await likelyHeader(name, table, config, source);
+    for (const name of await unknownAmong(names, table, config, reader)) {
+      const likely = await likelyHeader(name, table, config, reader);
       if (likely === undefined && reader === undefined) continue;
       const { noun, next } = TABLES[table];
       const path = ['policy', table, name];
@@ -78,7 +76,7 @@ async function unknownAmong(
   return names.filter((name) => !configured.has(name) && !stored?.has(idOf(name)));
 }
 
-/** The name may be in the wrong table, be an account's whole URL, or have a typo. */
+/** The name may be in the wrong table, or be a misspelling of one that the config file has. */
 async function likelyHeader(
   name: string,
   table: Table,
@@ -88,21 +86,8 @@ async function likelyHeader(
   const other = table === 'accounts' ? 'bindings' : 'accounts';
   const isMisplaced = (await unknownAmong([name], other, config, reader)).length === 0;
   if (isMisplaced) return headerOf(['policy', other, name]);
-  const id = table === 'accounts' ? name.split('/').at(-1)! : name;
-  const stored = reader ? await similarIds(reader, TABLES[table].kind, id) : [];
-  const candidates = [...configuredIds(table, config), ...stored];
-  const likely = nearest(id, candidates);
+  const likely = nearest(name, configuredIds(table, config));
   return likely && headerOf(['policy', table, likely]);
-}
-
-/** One typo leaves the first or the last third of an ID intact. */
-async function similarIds(reader: Reader, kind: string, id: string): Promise<readonly string[]> {
-  const third = Math.ceil(id.length / 3);
-  const ends = [`${id.slice(0, third)}*`, `*${id.slice(-third)}`];
-  const patterns = ends.map((each) => patternOf('', each.toLowerCase()));
-  const sql = `SELECT id FROM records WHERE kind = ?
-    AND (lower(id) LIKE ? ESCAPE '!' OR lower(id) LIKE ? ESCAPE '!') LIMIT ${MAX_CANDIDATES}`;
-  return (await reader.rows(sql, [kind, ...patterns])).map(([each]) => String(each));
 }
 
 function configuredIds(table: Table, { server }: Config): readonly string[] {
