@@ -72,18 +72,14 @@ function record(
 
 /** Wraps the primitives to capture the results of keyed operations in `keyed`. */
 function listening(primitives: Primitives, keyed: Uint8Array[]): Primitives {
+  const capture = (result: Uint8Array): Uint8Array => {
+    keyed.push(result);
+    return result;
+  };
   return {
     ...primitives,
-    hmac: (hash, key, data) => {
-      const mac = primitives.hmac(hash, key, data);
-      keyed.push(mac);
-      return mac;
-    },
-    seal: (context, content) => {
-      const sealed = primitives.seal(context, content);
-      keyed.push(sealed);
-      return sealed;
-    },
+    hmac: (hash, key, data) => capture(primitives.hmac(hash, key, data)),
+    seal: (context, content) => capture(primitives.seal(context, content)),
     // Record only success or failure: the content is secret, and is used only as a MAC key.
     unseal: (context, sealed) => {
       const content = primitives.unseal(context, sealed);
@@ -129,7 +125,8 @@ function open(options: RecorderOptions, nowMs: number): RecordingFile | undefine
   const path = join(dir, `${moment}-${name}.capsule`);
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 });
-    for (const old of recordingsIn(dir).slice(0, 1 - MAX_RECORDINGS)) unlinkSync(join(dir, old));
+    const recordings = readdirSync(dir).filter((each) => NAME.test(each));
+    for (const old of recordings.sort().slice(0, 1 - MAX_RECORDINGS)) unlinkSync(join(dir, old));
     const file = new RecordingFile(openSync(path, 'wx', 0o600), maxBytes, (error) => {
       const reason = error ?? 'the recording reached its maximum size';
       log('recording ended', { file: path, reason });
@@ -142,13 +139,6 @@ function open(options: RecorderOptions, nowMs: number): RecordingFile | undefine
     onError?.(String(error));
     return undefined;
   }
-}
-
-/** File names of the recordings, oldest first. */
-function recordingsIn(dir: string): string[] {
-  return readdirSync(dir)
-    .filter((name) => NAME.test(name))
-    .sort();
 }
 
 class RecordingFile {

@@ -53,11 +53,7 @@ export function isFromBrowser({ headers }: IncomingMessage): boolean {
 export function isForged({ method, headers }: IncomingMessage): boolean {
   const { origin, host, 'sec-fetch-site': site } = headers;
   if (site !== undefined) return site !== 'same-origin' && !(site === 'none' && method === 'GET');
-  return origin !== undefined && hostOf(origin) !== host;
-}
-
-function hostOf(origin: string): string | undefined {
-  return URL.canParse(origin) ? new URL(origin).host : undefined;
+  return origin !== undefined && URL.parse(origin)?.host !== host;
 }
 
 function isLoopback(remoteAddress: string): boolean {

@@ -42,20 +42,13 @@ export class Refusals {
   }
 
   /** Records a denial. Returns true if it was logged now, false if it was only counted. */
-  add({ caller: operator, route, ...sender }: Refusal): boolean {
+  add({ caller: { name, id, role, cas }, route, ...sender }: Refusal): boolean {
     const act = `${route.method} ${route.path}`;
     this.#timer ??= setInterval(() => this.flush(), MINUTE_MS).unref();
-    return this.#paced.add(`${operator.id ?? operator.name} ${act}`, (count) => {
-      const caller = {
-        role: operator.role,
-        cas: operator.cas?.join(' '),
-        by: operator.name,
-        id: operator.id,
-        ...sender,
-      };
-      this.#report(
-        apiEvent({ kind: 'access-denied', act, ...caller, times: count > 1 ? count : undefined }),
-      );
+    return this.#paced.add(`${id ?? name} ${act}`, (count) => {
+      const caller = { role, cas: cas?.join(' '), by: name, id, ...sender };
+      const times = count > 1 ? count : undefined;
+      this.#report(apiEvent({ kind: 'access-denied', act, ...caller, times }));
     });
   }
 

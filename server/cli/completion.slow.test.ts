@@ -44,6 +44,7 @@ const LINES: readonly (readonly [words: readonly string[], offered: readonly str
 const quoted = (text: string): string => `'${text}'`;
 
 /** A shell script that prints the completions one per line, or `FILES` for file completion. */
+type Shell = keyof typeof SHELLS;
 const COMPLETE: { readonly [name in Shell]: (words: readonly string[]) => string } = {
   bash: (words) => `compopt() { isClosed=1; }; source ./script
 COMP_WORDS=(akamu ${words.map(quoted).join(' ')}); COMP_CWORD=${words.length}; _akamu

@@ -208,7 +208,8 @@ function completionPoints(commands: readonly Command[]): readonly CompletionPoin
     const words = text === '' ? [] : text.split(' ');
     const next = nextWords(words, commands).map((word) => {
       const below = commandsBelow([...words, word], commands);
-      const summary = below.length === 1 ? below[0]!.summary : below.map(lastWord).join(' ');
+      const summary =
+        below.length === 1 ? below[0]!.summary : below.map((each) => each.words.at(-1)).join(' ');
       return { word, doc: summary };
     });
     return { called: text, next, options: GLOBAL_OPTIONS };
@@ -219,8 +220,4 @@ function completionPoints(commands: readonly Command[]): readonly CompletionPoin
     return { called: words.join(' '), next, takesFile, options: [...options, ...GLOBAL_OPTIONS] };
   });
   return [...groups, ...full];
-}
-
-function lastWord({ words }: Command): string {
-  return words.at(-1)!;
 }

@@ -43,7 +43,7 @@ export function pointAt(
   const lineStart = text.lastIndexOf('\n', start - 1) + 1;
   const nextBreak = text.indexOf('\n', start);
   const lineEnd = nextBreak < 0 ? text.length : nextBreak;
-  const line = [...text.slice(0, lineStart)].reduce((n, c) => (c === '\n' ? n + 1 : n), 1);
+  const line = text.slice(0, lineStart).split('\n').length;
   const before = [...text.slice(lineStart, start)].length;
   const width = [...text.slice(start, Math.min(Math.max(span.end, start), lineEnd))].length;
   const drawn = drawnLine(text, lineStart, lineEnd, isVisible);

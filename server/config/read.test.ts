@@ -164,7 +164,7 @@ test('a repeated section is to be merged, and a repeated key removed', () => {
 
 test('characters inserted by a web page or word processor are identified', () => {
   const fixes = [
-    ['a\u00a0= 1', 'retype the non-ASCII character (U+00A0) on this line'],
+    ['a\u00a0= 1', 'replace the non-ASCII character (U+00A0) on this line'],
     ['a = 1 \u00a0# one', '(U+00A0)'],
     ['a = 1\u200b', '(U+200B)'],
     ['a = \u201cx\u201d', '(U+201C)'],

@@ -1,6 +1,7 @@
 // Splits configuration changes into those that a reload (SIGHUP) applies and those that need a
 // restart. Invariant: every changed key is one or the other; none is silently dropped.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Config } from './config.ts';
 import { DiagnosticLocator } from './diagnostic-locator.ts';
 import { effectiveConfig } from './effective.ts';
@@ -23,7 +24,8 @@ export interface ReloadChanges {
 export function reloadErrors(current: Config, loaded: LoadedConfig): readonly ConfigError[] {
   const { config, file = 'the built-in defaults', text } = loaded;
   const emptied = withoutSettings(loaded);
-  if (emptied !== undefined) return isSame(current, config) ? [] : [emptied];
+  if (emptied)
+    return isDeepStrictEqual(effectiveConfig(current), effectiveConfig(config)) ? [] : [emptied];
   const locator = new DiagnosticLocator(config.schema, text, file);
   return locator.toErrors([
     ...liftedRestrictions({ current, loaded: config, locator }),
@@ -62,10 +64,6 @@ function withReloadable<T>(keys: SettingTable, current: T, loaded: T): T {
     }
   }
   return next;
-}
-
-function isSame(left: Config, right: Config): boolean {
-  return JSON.stringify(effectiveConfig(left)) === JSON.stringify(effectiveConfig(right));
 }
 
 /** Paths of the leaves in which two configurations differ. */

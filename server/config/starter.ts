@@ -51,6 +51,10 @@ export const GOSSIP_PORT = 8082;
 /** Unprivileged validation ports, for trying Akamu on a single machine. */
 export const TRIAL_PORTS = 'http_validation_port = 5002\ntls_alpn_validation_port = 5001\n';
 
+export const SHORT_FILE_HEADER = `# Settings not listed here use their defaults. To see all of them, run:
+# akamu init --full --config full.toml
+`;
+
 const MANUAL_PROFILE = `
 # Operators can still issue client certificates, with: akamu cert sign
 [policy.accounts.manual]
@@ -86,14 +90,11 @@ export function starterConfig(answers: Answers): string {
   const [acmeSuffix, plainSuffix] = port === HTTPS_PORT ? ['', ''] : [`:${port}`, `:${plainPort}`];
   // In a cluster, the load balancer serves the ports in the URLs.
   const [ownPort, ownPlainPort] = nodeAddress ? [ACME_PORT, PLAIN_PORT] : [port, plainPort];
-  const listener = address.includes(':') ? `[${address}]` : address;
   const crlLine = `crl_url = ${tomlText(`http://${name}${plainSuffix}/ca/default/crl`)}\n`;
-  return `# Settings not listed here use their defaults. To see all of them, run:
-# akamu init --full --config full.toml
-
-listen_addr = ${tomlText(`${listener}:${ownPort}`)}
+  return `${SHORT_FILE_HEADER}
+listen_addr = ${tomlText(listenText(address, ownPort))}
 base_url = ${tomlText(`https://${name}${acmeSuffix}`)}
-${isTrial ? '' : plainListener(`${listener}:${ownPlainPort}`)}
+${isTrial ? '' : plainListener(listenText(address, ownPlainPort))}
 [[ca]]
 ${nameLines(answers)}${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : crlLine}
 # Certificate lifetime. ACME clients renew automatically.

@@ -26,9 +26,11 @@ export function syntaxFix(message: string, rest: string): string {
   // Inside a string these characters are legal, so only a curly closing quote is suspect.
   const suspect = isText ? rest.replace(/[^\u2018-\u201f]/g, '') : /^[^"'#]*/.exec(rest)![0];
   // Web pages and word processors substitute these, and some are invisible.
-  const code = /\P{ASCII}/u.exec(suspect)?.[0].codePointAt(0)!.toString(16).toUpperCase();
-  if (code !== undefined)
-    return `retype the non-ASCII character (U+${code.padStart(4, '0')}) on this line, or quote it`;
+  const code = /\P{ASCII}/u.exec(suspect)?.[0].codePointAt(0);
+  if (code !== undefined) {
+    const name = `U+${code.toString(16).toUpperCase().padStart(4, '0')}`;
+    return `replace the non-ASCII character (${name}) on this line, or put it in plain quotes`;
+  }
   // The error in a header points after its opening brackets.
   const section = /^([^=#]*?)\]/.exec(rest)?.[1]?.trim();
   if (/redefine/.test(message) && section !== undefined) {

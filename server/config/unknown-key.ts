@@ -68,8 +68,8 @@ function sectionsWith(key: string, table: SettingTable, label: string): readonly
     if (setting.type === 'section-map') {
       return sectionsWith(key, setting.keys, `[${inner}.${setting.exampleName}]`);
     }
-    const brackets = setting.type === 'sections' ? [`[[${inner}]]`] : [`[${inner}]`];
-    return brackets.flatMap((next) => sectionsWith(key, setting.keys, next));
+    const header = setting.type === 'sections' ? `[[${inner}]]` : `[${inner}]`;
+    return sectionsWith(key, setting.keys, header);
   });
   return [...here, ...below];
 }

@@ -4,6 +4,8 @@
 // Invariant: messages arrive in order. A failure to send is logged once and is never fatal.
 
 import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { errorMessage } from '../../core/lib/errors.ts';
 import type { Log } from '../../io/log.ts';
 
 const LIMIT_MS = 10_000;
@@ -50,21 +52,15 @@ export class ServiceManager {
       this.#lastNotification = this.#lastNotification.then(() => this.#send(state));
   }
 
-  #send(state: readonly string[]): Promise<void> {
-    return new Promise((resolve) => {
-      execFile('systemd-notify', state, { timeout: LIMIT_MS }, (error) => {
-        if (error !== null && !this.#hasFailed) {
-          this.#hasFailed = true;
-          const fix = 'install systemd-notify, or set Type=exec and remove WatchdogSec in the unit';
-          this.#log.warn('node', 'cannot notify systemd', {
-            state: state[0],
-            reason: error.message,
-            fix,
-          });
-        }
-        resolve();
-      });
-    });
+  async #send(state: readonly string[]): Promise<void> {
+    try {
+      await promisify(execFile)('systemd-notify', state, { timeout: LIMIT_MS });
+    } catch (error) {
+      const fix = 'install systemd-notify, or set Type=exec and remove WatchdogSec in the unit';
+      const fields = { state: state[0], reason: errorMessage(error), fix };
+      if (!this.#hasFailed) this.#log.warn('node', 'cannot notify systemd', fields);
+      this.#hasFailed = true;
+    }
   }
 }
 

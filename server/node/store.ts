@@ -140,16 +140,12 @@ export async function openSnapshot(config: DatabaseConfig): Promise<Session> {
 /** Opens a separate connection for operators' searches. Queries reject with a `StoreError`. */
 export function openReader(config: DatabaseConfig): Reader {
   const target = databaseTarget(config);
-  const dialect = target === undefined || target.kind === 'memory' ? 'sqlite' : target.kind;
+  const dialect = isServer(target) ? target.kind : 'sqlite';
   return new ReaderOnDemand(dialect, async () => {
-    if (target === undefined || target.kind === 'memory') {
-      throw new StoreError('failed', {
-        problem: 'an in-memory database cannot be searched',
-        fix: 'use a file',
-      });
-    }
-    if (target.kind === 'sqlite') return (config.readSqlite ?? readSqlite)(target.path);
-    return withDeadline(() => openSession(target));
+    if (isServer(target)) return withDeadline(() => openSession(target));
+    if (target?.kind === 'sqlite') return (config.readSqlite ?? readSqlite)(target.path);
+    const problem = 'an in-memory database cannot be searched';
+    throw new StoreError('failed', { problem, fix: 'use a file' });
   });
 }
 

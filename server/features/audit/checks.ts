@@ -10,7 +10,7 @@ declare module '../../health/check.ts' {
   }
 }
 
-const sinks = check({
+export const AUDIT_CHECK: Check = check({
   finds: {
     // Not an error, because the database keeps the events until the sink takes them.
     'audit-undelivered': {
@@ -22,5 +22,3 @@ const sinks = check({
   },
   run: ({ auditSinks, self }) => failureFindings('audit-undelivered', auditSinks, self.name),
 });
-
-export const AUDIT_CHECKS: readonly Check[] = [sinks];

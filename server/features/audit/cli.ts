@@ -142,13 +142,9 @@ function entryText(line: AuditLine, names: NodeNames, width: number | undefined)
   const room = width - INDENT.length;
   // A field is broken only if it is longer than a line.
   const pieces = fields.flatMap((field) => splitPhrase(field, room));
-  const lines = [...wrap(splitLongWords(sentence, room), room), ...wrap(pieces, room)];
+  const words = sentence.split(' ').flatMap((word) => splitPhrase(word, room));
+  const lines = [...wrap(words, room), ...wrap(pieces, room)];
   return `${lines.filter(Boolean).join(`\n${INDENT}`)}\n`;
-}
-
-/** The words of a text, with long lists of names broken after their commas. */
-function splitLongWords(text: string, width: number): readonly string[] {
-  return text.split(' ').flatMap((word) => splitPhrase(word, width));
 }
 
 /** Exits with 1 if a stored chain is broken, which the file, with its fresh hashes, may not show. */

@@ -5,7 +5,7 @@ import { AUDIT_COMMANDS } from './commands.ts';
 
 export const auditFeature: Feature = {
   name: 'audit',
-  checks: async () => (await import('./checks.ts')).AUDIT_CHECKS,
+  checks: async () => [(await import('./checks.ts')).AUDIT_CHECK],
   commands: AUDIT_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
   routes: async () => (await import('./routes.ts')).AUDIT_ROUTES,

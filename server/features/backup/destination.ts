@@ -42,40 +42,30 @@ function checkPath(config: Config, file: string, isForced: boolean): string {
       fix: 'create it first',
     });
   }
+  const unusable = (reason: string, fix = 'choose another name') =>
+    new OperatorError({ problem: `${file} ${reason}`, fix });
   const path = followLinks(file);
   if (nodePaths(config).includes(path)) {
-    throw new OperatorError({
-      problem: `${file} is one of this node's own files`,
-      fix: 'choose another name',
-    });
+    throw unusable("is one of this node's own files");
   }
   if (lstatSync(file, { throwIfNoEntry: false }) === undefined) return path;
   if (!existsSync(file)) {
-    throw new OperatorError({
-      problem: `${file} is a link to a missing file`,
-      fix: 'check that its disk is mounted, or name the target itself',
-    });
+    throw unusable(
+      'is a link to a missing file',
+      'check that its disk is mounted, or name the target itself',
+    );
   }
   const existing = statSync(path);
   if (!existing.isFile()) {
-    throw new OperatorError({
-      problem: `${file} is not a regular file`,
-      fix: 'choose another name',
-    });
+    throw unusable('is not a regular file');
   }
   if (existing.size > 0 && fileType(path) !== 'backup') {
-    throw new OperatorError({
-      problem: `${file} already exists and is not a backup`,
-      fix: 'choose another name',
-    });
+    throw unusable('already exists and is not a backup');
   }
   requireNotPlanted(path, existing.uid);
   requireRenamable(file, path);
   if (isForced) return path;
-  throw new OperatorError({
-    problem: `${file} already exists`,
-    fix: 'choose another name, or overwrite it with --force',
-  });
+  throw unusable('already exists', 'choose another name, or overwrite it with --force');
 }
 
 /** After a node has lost its data, the nightly backup must not destroy the copy that still has it. */

@@ -214,14 +214,8 @@ function showPlan(plan: RestorePlan, values: OptionValues, context: Context): vo
       ...shown.files.map((file) => `would restore ${file}`),
       ...(target.needsService ? ['would install the service'] : []),
       ...shown.missing.map((entry) => `would lose ${entry}`),
-      ...truncateList(
-        (shown.reapplied ?? []).map((entry) => `would reapply ${entry}`),
-        MAX_LISTED,
-      ),
-      ...truncateList(
-        shown.held.map((entry) => `would hold ${entry}`),
-        MAX_LISTED,
-      ),
+      ...truncateList(shown.reapplied ?? [], MAX_LISTED, (entry) => `would reapply ${entry}`),
+      ...truncateList(shown.held, MAX_LISTED, (entry) => `would hold ${entry}`),
     ];
     return messageText(lines.join('\n'), context.widths?.print);
   });

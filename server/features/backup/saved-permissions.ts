@@ -1,11 +1,10 @@
 // The owners and modes of a node's files and their directories, in a form that another host can use.
 // Invariant: an ID that has a name is saved by name, since the same number may be another user there.
 
-import { statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { readIfPresent } from '../../../io/files/durable-files.ts';
 import type { FormerPermissions } from '../../../io/files/ownership.ts';
-import type { System } from '../installation/systemd/system.ts';
+import { type System, statIfVisible } from '../installation/systemd/system.ts';
 
 export type SavedPermissions = readonly {
   readonly path: string;
@@ -21,14 +20,11 @@ export function savePermissions(system: System, files: readonly string[]): Saved
   // The loop also visits what it adds, up to "/" or ".".
   for (const path of paths) paths.add(dirname(path));
   return [...paths].flatMap((path) => {
-    try {
-      const { mode, uid, gid } = statSync(path);
-      const user = users.find(({ id }) => id === uid)?.name ?? uid;
-      return { path, mode, user, group: groups.find(({ id }) => id === gid)?.name ?? gid };
-    } catch {
-      // It is missing, or out of this user's reach.
-      return [];
-    }
+    const stats = statIfVisible(path);
+    if (stats === undefined) return [];
+    const { mode, uid, gid } = stats;
+    const user = users.find(({ id }) => id === uid)?.name ?? uid;
+    return { path, mode, user, group: groups.find(({ id }) => id === gid)?.name ?? gid };
   });
 }
 

@@ -9,6 +9,7 @@ import { isLoopback, isWildcard, listenText, parseListenAddress } from '../../..
 import { setAt } from '../../config/edit.ts';
 import { portOf } from '../../config/node/checks.ts';
 import { CLIENT_LISTENERS } from '../../config/node/client-listeners.ts';
+import { SHORT_FILE_HEADER } from '../../config/starter.ts';
 import { SECRET_FILE_NAME } from '../ca/settings/cas.ts';
 import { LOG_KEY_NAME, withoutLogFiles } from '../issuance-log/settings.ts';
 import type { CaLocations, SharedSettings } from './shared-settings.ts';
@@ -94,11 +95,7 @@ export function joinedConfig(shared: JoinSettings, route: JoinRoute): string {
   for (const [profile, { here }] of jwksPaths(shared)) {
     setAt(table, ['tokens', profile, 'jwks_file'], here);
   }
-  return `# Created by: akamu cluster join ${route.url}
-# Settings not listed here use their defaults. To see all of them, run:
-# akamu init --full --config full.toml
-
-${stringify(table)}`;
+  return `# Created by: akamu cluster join ${route.url}\n${SHORT_FILE_HEADER}\n${stringify(table)}`;
 }
 
 /** The gossip listen address: our address facing the cluster, with the port that peers use. */

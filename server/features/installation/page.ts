@@ -53,14 +53,12 @@ ${renderSections(unchanged, false)}`;
 }
 
 function renderSections(values: readonly SharedValue[], isOpen: boolean): Html {
-  const sections = new Map<string, Html[]>();
-  for (const each of values) {
-    const row = html`<dt>${mono(each.key)}<span class="detail">${each.description}</span></dt><dd>${renderValue(each)}</dd>`;
-    sections.getOrInsert(each.section, []).push(row);
-  }
+  const sections = Map.groupBy(values, ({ section }) => section);
+  const rowOf = (each: SharedValue) =>
+    html`<dt>${mono(each.key)}<span class="detail">${each.description}</span></dt><dd>${renderValue(each)}</dd>`;
   return html`<div class="choices settings">${[...sections].map(([name, rows]) => {
     const summary = html`<summary>${titleOf(name)} <span class="note mono">${name}</span></summary>`;
-    return html`<details${isOpen ? html` open` : undefined}>${summary}<dl class="facts">${rows}</dl></details>`;
+    return html`<details${isOpen ? html` open` : undefined}>${summary}<dl class="facts">${rows.map(rowOf)}</dl></details>`;
   })}</div>`;
 }
 

@@ -1,7 +1,7 @@
 // Finds the private keys, passwords and other secret files of a node that other users can read.
 // Invariant: only a file's own mode counts, as for ssh: a directory's is easily lost in a move.
 
-import { type Stats, statSync } from 'node:fs';
+import type { Stats } from 'node:fs';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { isSameInode } from '../../../io/files/links.ts';
 import {
@@ -18,7 +18,7 @@ import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { logKeyFile } from '../issuance-log/settings.ts';
 import { requiredAccess } from './required-access.ts';
 import { processUser } from './server-user.ts';
-import { isCredential } from './systemd/system.ts';
+import { isCredential, statIfVisible } from './systemd/system.ts';
 
 interface SecretFile {
   /** The setting that names it. */
@@ -125,13 +125,4 @@ function belongsToOtherService({ uid, gid, mode }: Stats, server: ServerUser | u
 function isIdleRootKey(config: Config, { path, file }: SecretFile): boolean {
   if (path.at(-1) !== 'root_key_file') return false;
   return !requiredAccess(config).some((needed) => isSameInode(needed.file, file));
-}
-
-/** An offline root key may be in a directory that the server cannot enter. */
-function statIfVisible(file: string): Stats | undefined {
-  try {
-    return statSync(file, { throwIfNoEntry: false });
-  } catch {
-    return undefined;
-  }
 }

@@ -48,9 +48,15 @@ export const UNUSED_SECTIONS_CHECK: Check = check({
 export async function unusedSections(config: Config, reader?: Reader): Promise<Violation[]> {
   const found: Violation[] = [];
   for (const table of ['accounts', 'bindings'] as const) {
-    const names = [...config.policy[table].keys()];
-    for (const name of await unknownAmong(names, table, config, reader)) {
-      const likely = await likelyHeader(name, table, config, reader);
+    const other = table === 'accounts' ? 'bindings' : 'accounts';
+    const unknown = await unknownAmong([...config.policy[table].keys()], table, config, reader);
+    const inNeither = new Set(await unknownAmong(unknown, other, config, reader));
+    for (const name of unknown) {
+      const close = nearest(name, configuredIds(table, config));
+      // The name may have a typo, or be in the wrong table.
+      const likely = inNeither.has(name)
+        ? close && headerOf(['policy', table, close])
+        : headerOf(['policy', other, name]);
       if (likely === undefined && reader === undefined) continue;
       const { noun, next } = TABLES[table];
       const path = ['policy', table, name];
@@ -74,20 +80,6 @@ async function unknownAmong(
   const stored = reader && (await loadRecords(reader, TABLES[table].kind, names.map(idOf)));
   const configured = new Set(configuredIds(table, config));
   return names.filter((name) => !configured.has(name) && !stored?.has(idOf(name)));
-}
-
-/** The name may be in the wrong table, or be a misspelling of one that the config file has. */
-async function likelyHeader(
-  name: string,
-  table: Table,
-  config: Config,
-  reader: Reader | undefined,
-): Promise<string | undefined> {
-  const other = table === 'accounts' ? 'bindings' : 'accounts';
-  const isMisplaced = (await unknownAmong([name], other, config, reader)).length === 0;
-  if (isMisplaced) return headerOf(['policy', other, name]);
-  const likely = nearest(name, configuredIds(table, config));
-  return likely && headerOf(['policy', table, likely]);
 }
 
 function configuredIds(table: Table, { server }: Config): readonly string[] {

@@ -90,7 +90,8 @@ export class Notifier {
   /** Sends every problem that exists now. Nothing is recorded as sent, so all of them stay due. */
   async #repeat(channel: Channel, scope: Scope): Promise<void> {
     const open = this.#openFindings(channel, scope);
-    const { due } = decideNotices({ way: channel.name, readings: readingsOf(open), unsaved: {} });
+    const readings = Object.fromEntries([...open].map(([id, each]) => [id, readingOf(each)]));
+    const { due } = decideNotices({ way: channel.name, readings, unsaved: {} });
     if (due.length > 0) await this.#send(channel, this.#message(open, due));
   }
 
@@ -195,10 +196,6 @@ export class Notifier {
 
 function isFailureOf({ name }: Channel, { code, subject }: OpenFinding): boolean {
   return code === UNDELIVERED && subject === name;
-}
-
-function readingsOf(open: ReadonlyMap<string, OpenFinding>): Record<string, Reading> {
-  return Object.fromEntries([...open].map(([id, finding]) => [id, readingOf(finding)]));
 }
 
 function readingOf(finding: OpenFinding | undefined): Reading {

@@ -8,8 +8,6 @@ import { LOG_ALERT } from '../issuance-log/checks.ts';
 import { type Message, subjectOf, textOf } from './message.ts';
 import type { WebhookFormat } from './settings.ts';
 
-type Format = (message: Message, nowMs: number) => readonly Json[];
-
 /** Alertmanager resolves an alert that is not repeated for this long. It outlasts a failover. */
 const ALERT_LIFETIME_MS = 10 * 60_000;
 /** Alert names, by the first part of a finding's ID. */
@@ -22,13 +20,7 @@ const ALERT_NAMES: ReadonlyMap<string, string> = new Map([
   ['test', 'AkamuTest'],
 ]);
 
-const FORMATS: Readonly<Record<WebhookFormat, Format>> = {
-  generic,
-  slack,
-  discord,
-  teams,
-  alertmanager,
-};
+const FORMATS = { generic, slack, discord, teams, alertmanager };
 
 /** One body for each POST request. */
 export function webhookBodies(format: WebhookFormat, message: Message, nowMs: number) {

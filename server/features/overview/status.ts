@@ -105,7 +105,10 @@ async function fetchStatus(server: AdminServer, countWaitMs?: number): Promise<S
   };
   const list = await callRoute(server, 'GET /admin/ca', {}, 'items').catch(withheld);
   const items = list?.items ?? [];
-  const cluster = await fetchClusterHealth(server).catch(withheld);
+  const cluster = await fetchCluster(server).then(
+    (status) => (status ? clusterHealthOf(status) : SINGLE_NODE),
+    withheld,
+  );
   const found = await callRoute(server, 'GET /admin/findings', {}, 'findings').catch(withheld);
   const findings = found?.findings ?? null;
   const counting = fetchCounts({ ...server, timeoutMs: countWaitMs }).catch(withheld);
@@ -140,11 +143,6 @@ async function fetchCounts(server: AdminServer): Promise<CertificateCounts> {
   const { issued = 0, failed = 0 } = days.at(-1) ?? {};
   const expiring = weeks[0]?.overdue ?? 0;
   return { valid, expiring, overdue, missed, issuedToday: issued, failedToday: failed, countedMs };
-}
-
-async function fetchClusterHealth(server: AdminServer): Promise<ClusterHealth> {
-  const status = await fetchCluster(server);
-  return status === undefined ? SINGLE_NODE : clusterHealthOf(status);
 }
 
 export function clusterHealthOf(status: ClusterStatus): ClusterHealth {

@@ -167,17 +167,15 @@ function ownState(status: ClusterStatus): NodeState {
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}${awaited ? ` (${awaited})` : ''}`;
   const cutOffFix = status.isCutOff && { fix: 'start or reconnect a peer' };
   const next = isolationFix(status) ?? (hasNoSource ? NO_SOURCE_FIX : cutOffFix);
-  return {
-    ...self,
-    text: 'not ready',
-    tone: 'bad',
-    problem: { code: 'not-ready', subject: node, text, ...next },
-  };
+  return { ...self, ...bad('not ready', { code: 'not-ready', subject: node, text, ...next }) };
+}
+
+function bad(text: string, problem: Problem): Condition {
+  return { text, tone: 'bad', problem };
 }
 
 function outdatedSecret(subject: string, text: string, fix: string): Condition {
-  const problem: Problem = { code: 'secret-outdated', subject, text, fix };
-  return { text: 'outdated secret', tone: 'bad', problem };
+  return bad('outdated secret', { code: 'secret-outdated', subject, text, fix });
 }
 
 /** The next step for a removed or duplicate node. Undefined for any other node. */
@@ -214,23 +212,22 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
       status.protocol,
       otherProtocol,
     );
-    const problem: Problem = { code: 'node-unreachable', subject: node, text, fix };
-    return { text: 'incompatible', tone: 'bad', problem };
+    return bad('incompatible', { code: 'node-unreachable', subject: node, text, fix });
   }
   if (reachable !== true && !blocked) {
-    const text = reachable === null ? 'no contact since start' : 'unreachable';
-    return { text, tone: 'bad', problem: outage(status, member) };
+    return bad(
+      reachable === null ? 'no contact since start' : 'unreachable',
+      outage(status, member),
+    );
   }
   if (member.digest === 'different') {
     const text = `${name} has the same events, but different data`;
     const fix = 'wait for the nodes to repair this, and check their logs for disk errors';
-    const problem: Problem = { code: 'data-differs', subject: node, text, fix };
-    return { text: 'data differs', tone: 'bad', problem };
+    return bad('data differs', { code: 'data-differs', subject: node, text, fix });
   }
   if (blocked) {
     const text = oneWayText(withUrl(name, url), blocked, status.reasons[url]);
-    const problem: Problem = { code: 'one-way-link', subject: node, text, fix: ONE_WAY_FIX };
-    return { text: 'one-way link', tone: 'bad', problem };
+    return bad('one-way link', { code: 'one-way-link', subject: node, text, fix: ONE_WAY_FIX });
   }
   if (hasOddSetting(status, node)) return SETTINGS_DIFFER;
   if (member.syncOverdue) {

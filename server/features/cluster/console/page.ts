@@ -50,10 +50,7 @@ const COLUMNS: readonly Column[] = [
   'Data',
 ];
 const VERDICT_TONES = { healthy: 'good', unconfirmed: 'warn', degraded: 'bad' } as const;
-const DIGESTS: ReadonlyMap<string, string> = new Map([
-  ['equal', 'Matches'],
-  ['different', 'Differs'],
-]);
+const DIGESTS = { equal: 'Matches', different: 'Differs', unknown: 'Not compared' } as const;
 
 /** Null in single-node mode. */
 export function clusterPage(status: ClusterStatus | null): Html {
@@ -122,14 +119,10 @@ function problemList(problems: readonly Problem[]): Html | undefined {
   if (problems.length === 0) return undefined;
   const items = problems.map((each) => {
     const details = each.details?.map((line) => html`<span class="detail">${line}</span>`);
-    return html`<li>${each.text}${details}${fixLine(each)}</li>`;
+    const fix = each.fix && html`<span class="detail">${renderFix(each.fix, each.command)}</span>`;
+    return html`<li>${each.text}${details}${fix}</li>`;
   });
   return html`<ul class="notice plain">${items}</ul>`;
-}
-
-function fixLine({ fix, command }: Problem): Html | undefined {
-  if (fix === undefined) return undefined;
-  return html`<span class="detail">${renderFix(fix, command)}</span>`;
 }
 
 function cellsOf(member: MemberStatus): readonly Cell[] {
@@ -139,6 +132,6 @@ function cellsOf(member: MemberStatus): readonly Cell[] {
     lagEvents === null ? '–' : number(lagEvents.there),
     lagEvents === null ? '–' : number(lagEvents.here),
     skew === null ? '–' : capitalized(skewText(skew)),
-    (member.syncOverdue && digest === 'equal' ? undefined : DIGESTS.get(digest)) ?? 'Not compared',
+    DIGESTS[member.syncOverdue && digest === 'equal' ? 'unknown' : digest],
   ];
 }

@@ -26,7 +26,7 @@ import { parseTable, setAt } from '../../../config/edit.ts';
 import { renderErrors } from '../../../config/error.ts';
 import { clientAddresses } from '../../../config/node/client-listeners.ts';
 import { readConfig } from '../../../config/read.ts';
-import { GOSSIP_PORT } from '../../../config/starter.ts';
+import { GOSSIP_PORT, SHORT_FILE_HEADER } from '../../../config/starter.ts';
 import type { Invitation } from './invitation-file.ts';
 
 /** The host that joins. */
@@ -37,11 +37,7 @@ export interface NewHost {
 }
 
 const UNDER_DATA = /^data(?:\/\w[\w.-]*)+$/;
-const HEADER = `# Created by: akamu cluster join
-# Settings not listed here use their defaults. To see all of them, run:
-# akamu init --full --config full.toml
-
-`;
+const HEADER = `# Created by: akamu cluster join\n${SHORT_FILE_HEADER}\n`;
 
 /** The new node's config file, its parsed form, and that of the inviting node's settings. */
 export function newConfig(schema: Schema, { settings, urls }: Invitation, host: NewHost) {

@@ -1,7 +1,7 @@
 // Installs the nightly backup: the two units in deploy/, their directory and their passphrase.
 // Invariant: it creates only what is missing, and only what the job in effect uses.
 
-import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isPublic } from '../../../../io/files/ownership.ts';
 import { permissionAdvice } from '../../../../io/files/permission-advice.ts';
@@ -11,7 +11,7 @@ import { formatDate } from '../../../../io/printable.ts';
 import type { Context } from '../../../cli/command.ts';
 import { note, warn } from '../../../cli/server-command.ts';
 import { BACKUP_TIMER, optionValue, readUnit } from './installed-service.ts';
-import { installFile, makeDirectory, type System } from './system.ts';
+import { installFile, isPresent, makeDirectory, type System } from './system.ts';
 
 /** The job in effect. An operator's own unit may name no directory or passphrase. */
 export interface BackupJob {
@@ -89,9 +89,4 @@ function installUnit(system: System, name: string, context: Context): string {
   if (own !== shipped)
     note(context, `kept ${existing}; for this release's version, delete it and run this again`);
   return own;
-}
-
-/** A link counts even if its target is missing. */
-function isPresent(path: string): boolean {
-  return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }

@@ -2,7 +2,7 @@
 // can use a scratch directory. Invariant: programs run without a shell, and with a timeout.
 
 import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, mkdirSync, type Stats, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
@@ -82,6 +82,20 @@ export function isCredential(file: string): boolean {
 
 export function isWithin(directory: string, path: string): boolean {
   return path === directory || path.startsWith(`${directory}/`);
+}
+
+/** A link counts even if its target is missing. */
+export function isPresent(path: string): boolean {
+  return statIfVisible(path, lstatSync) !== undefined;
+}
+
+/** Undefined if the file is missing, or in a directory that this user cannot enter. */
+export function statIfVisible(file: string, stat = statSync): Stats | undefined {
+  try {
+    return stat(file);
+  } catch {
+    return undefined;
+  }
 }
 
 /** The output of a query, or undefined if it fails. */

@@ -2,7 +2,7 @@
 // Invariant: nothing in that folder changes, no CA is overwritten, and a failure leaves no file.
 
 import { X509Certificate } from 'node:crypto';
-import { existsSync, lstatSync, realpathSync, rmSync } from 'node:fs';
+import { existsSync, realpathSync, rmSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { explainError, withSuffix } from '../../../../core/lib/explanation.ts';
 import { chainConstraintError } from '../../../../core/lib/names/name-constraints.ts';
@@ -32,7 +32,7 @@ import { starterConfig } from '../../../config/starter.ts';
 import { hostOf } from '../../ca/addresses.ts';
 import { clusterSecretFile } from '../../ca/settings/cas.ts';
 import { interview, providePassword } from '../interview.ts';
-import { isWithin } from '../systemd/system.ts';
+import { isPresent, isWithin } from '../systemd/system.ts';
 import { readFolder } from './folder.ts';
 import { hasRoot, keptCrls, type OldCa, topOf } from './old-ca.ts';
 import { describeCa, describeNextSteps } from './report.ts';
@@ -82,7 +82,9 @@ export async function takeOver(
   const text = starterConfig({ ...answers, takenOver: settingsOf(found, file, defaults) });
   const config = configOf(schema, text);
   requireOwnName(found.ca, config);
-  const created = [keyPasswordFile || [], caPathsOf(config)].flat().filter((each) => !exists(each));
+  const created = [keyPasswordFile || [], caPathsOf(config)]
+    .flat()
+    .filter((each) => !isPresent(each));
   requireOutside(path, created);
   // The questions may have taken a while.
   requireNoCa(config);
@@ -155,7 +157,7 @@ function requireNoCa(config: Config): void {
     config.ca[0]!.rootKeyFile,
     clusterSecretFile(config),
     ...(database && 'path' in database ? [database.path] : []),
-  ].find(exists);
+  ].find(isPresent);
   if (taken === undefined) return;
   throw new OperatorError({
     problem: `this directory already has a CA (${taken}), which is never overwritten`,
@@ -188,7 +190,7 @@ function removingOnFailure(paths: readonly string[], write: () => void): void {
   try {
     write();
   } catch (error) {
-    for (const path of new Set(created.filter(exists))) rmSync(path, { recursive: true });
+    for (const path of new Set(created.filter(isPresent))) rmSync(path, { recursive: true });
     throw new OperatorError(withSuffix(explainError(error), '; no new file was kept'), {
       cause: error,
     });
@@ -196,15 +198,5 @@ function removingOnFailure(paths: readonly string[], write: () => void): void {
 }
 
 function firstMissing(path: string): string {
-  return exists(dirname(path)) ? path : firstMissing(dirname(path));
-}
-
-/** A dangling link counts too. */
-function exists(path: string): boolean {
-  try {
-    lstatSync(path);
-    return true;
-  } catch {
-    return false;
-  }
+  return isPresent(dirname(path)) ? path : firstMissing(dirname(path));
 }
