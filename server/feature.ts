@@ -13,17 +13,13 @@ import type { JobContext, Task } from './node/jobs.ts';
 export interface Feature {
   /** The name of the feature's folder. */
   readonly name: string;
-  /** Its background jobs. */
   readonly jobs?: (context: JobContext) => Promise<readonly Task[]>;
   /** Its health checks. Called for each node, so a check that has state must be created here. */
   readonly checks?: () => Promise<readonly Check[]>;
   /** Its `akamu` commands. Wrap each handler in `lazy`. */
   readonly commands?: readonly Command[];
-  /** Its Prometheus metrics. */
   readonly metrics?: MetricTable;
-  /** Its routes of the admin API. */
   readonly routes?: () => Promise<readonly Route[]>;
-  /** Its pages of the web console. */
   readonly pages?: () => Promise<readonly ConsolePage[]>;
   /** Its part of akamu.toml. */
   readonly settings?: () => Promise<Settings>;

@@ -19,7 +19,6 @@ export interface Position {
   readonly id: string;
 }
 
-/** A condition with its values. */
 export interface Sql {
   readonly sql: string;
   readonly values: readonly Cell[];

@@ -8,7 +8,6 @@ import { type Route, route } from './route.ts';
 import { map, type Returns, type Schema } from './schema.ts';
 import type { Member, Shape } from './shape.ts';
 
-/** Descriptions of the `{names}` in paths. */
 const PATH_PARAMETERS: ReadonlyMap<string, string> = new Map([
   ['account', 'Account ID: the last part of the account URL.'],
   ['ca', 'CA ID.'],

@@ -26,14 +26,11 @@ export interface Caller {
   readonly role: Role;
   /** If set, the caller may only view, issue and revoke certificates from these CAs. */
   readonly cas?: readonly string[];
-  /** The operator ID. */
   readonly id?: string;
 }
 
-/** An unauthenticated caller. */
 export const ANONYMOUS: Caller = { name: 'nobody', role: 'auditor' };
 
-/** The arguments of a handler. */
 export interface RouteRequest<
   Params extends string = string,
   Query extends Shape = Shape,
@@ -62,13 +59,11 @@ export interface ServerSide {
   readonly unreadyReason: () => string | undefined;
   /** What to tell the caller of a route that has changed something, if anything. */
   readonly writeWarning?: () => Explanation | undefined;
-  /** The active configuration. */
   readonly config: () => Config;
   /** Reads the node's database directly, bypassing the core. */
   readonly reader: Reader;
   readonly secret: () => ClusterSecret;
   readonly health: HealthMonitor;
-  /** The Akamu version. */
   readonly version: string;
   /** Absent unless the node's database is SQLite. */
   readonly sqlite?: SqliteInfo;
@@ -87,7 +82,6 @@ export type Identified = Authenticated | { readonly refused: Refusal };
 /** Identifies callers, and starts and ends their sessions. Undefined means that the node stopped. */
 export interface Authenticator {
   identify(message: IncomingMessage, body: Uint8Array): Promise<Identified | undefined>;
-  /** Logs in with an operator token. */
   begin(message: IncomingMessage, token: string): Promise<Answer | undefined>;
   /** Logs in with the secret from the one-time link that a new server prints. */
   beginFirst(message: IncomingMessage, secret: string): Promise<Answer | undefined>;

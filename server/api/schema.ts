@@ -117,7 +117,6 @@ export function object<T = never, M = Members<T>>(
   };
 }
 
-/** One page of search results. */
 export function page<T, More extends AnyMembers = Record<never, never>>(
   item: Schema<T>,
   more = {} as More,
@@ -143,7 +142,6 @@ export function nullable<T>(schema: Schema<T>, description?: string): Schema<T |
   return { ...schema, ...own, type: [type, 'null'], ...(values && { enum: [...values, null] }) };
 }
 
-/** The member can be absent. */
 export function optional<T>(schema: Schema<T>): Optional<T> {
   return { optional: schema };
 }

@@ -8,7 +8,6 @@ import { within } from '../../io/timeout.ts';
 import { MAX_ITEMS, PAGE_ITEMS, type Position, parseCursor } from './find.ts';
 import { badField, optionalText, type Values } from './shape.ts';
 
-/** The query parameters for pagination. */
 export const PAGING = {
   after: optionalText(
     '1790000000000.0a1b',

@@ -41,7 +41,6 @@ export type Inputs<S extends Shape> = Omit<Values<S>, Optional<S>> & {
   readonly [K in Optional<S>]?: ValueOf<S[K]> | undefined;
 };
 
-/** The type of the values that a shape accepts. */
 export type Values<S extends Shape> = {
   readonly [K in Exclude<keyof S, Optional<S>>]: ValueOf<S[K]>;
 } & { readonly [K in Optional<S>]?: ValueOf<S[K]> };

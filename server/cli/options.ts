@@ -6,7 +6,6 @@ export const HELP: Option = { name: 'help', short: 'h', doc: 'Show this help.' }
 
 export const VERSION: Option = { name: 'version', short: 'V', doc: 'Show the version.' };
 
-/** Options accepted at every level. */
 export const GLOBAL_OPTIONS: readonly Option[] = [HELP, VERSION];
 
 /** For commands that work with a configuration, whether a server runs or not. */

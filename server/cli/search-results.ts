@@ -29,7 +29,6 @@ export async function search<Name extends Search>(
   return fetchFound(await findServer(values, context), name, query, limit);
 }
 
-/** Fetches at most `limit` results. */
 export async function fetchFound<Name extends Search>(
   server: AdminApi,
   name: Name,
@@ -138,7 +137,6 @@ export function limitOption(values: OptionValues): number {
   throw new UsageError(`--limit must be a number from 1 to ${MAX_LIMIT}`);
 }
 
-/** Formats the details of one item as names and values. */
 export function formatDetails(
   rows: readonly (readonly [name: string, value: string | null])[],
 ): string {

@@ -15,7 +15,6 @@ import {
 } from './command.ts';
 import { GLOBAL_OPTIONS } from './options.ts';
 
-/** A completion position and its candidates. */
 interface CompletionPoint {
   /** The words of the command so far: `node remove`. */
   readonly called: string;

@@ -45,7 +45,6 @@ export function isTable(value: unknown): value is Readonly<Record<string, unknow
   return isJsonObject(value) && !(value instanceof Date);
 }
 
-/** A value's type, in TOML's terms. */
 export function tomlType(value: unknown): string {
   if (Array.isArray(value)) return 'an array';
   if (value instanceof Date) return 'a date';

@@ -31,7 +31,6 @@ export function settingLine([path, value]: Change): string {
   return `${path.at(-1)} = ${tomlText(value)}`;
 }
 
-/** The header of the change's section. */
 export function sectionHeader([path]: Change): string {
   const name = path
     .slice(0, -1)

@@ -21,7 +21,6 @@ export type FileWarning = Omit<Violation, 'paths'>;
 
 /** Reads some of those files as the server would. */
 export interface FileCheck {
-  /** The settings, and the files they name. */
   readonly settings: readonly (readonly [path: Path, file: string])[];
   /** Returns warnings, and throws if a file is unusable. */
   readonly run: () => readonly FileWarning[] | undefined;

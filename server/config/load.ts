@@ -31,7 +31,6 @@ export interface LoadedConfig {
   readonly text: string;
 }
 
-/** A configuration and the file that it came from. */
 export type ConfigSource = Pick<LoadedConfig, 'config' | 'file'>;
 
 /** Reads the config file of a running server again, and logs its warnings unless `isQuiet`. */

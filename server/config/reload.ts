@@ -14,7 +14,6 @@ import { withoutSettings } from './warnings.ts';
 export interface ReloadChanges {
   /** The new active configuration, with only the reloadable changes applied. */
   readonly next: Config;
-  /** The keys whose changes were applied. */
   readonly changed: readonly string[];
   /** Changed keys that need a restart, named as in the file: `section.key`. */
   readonly needRestart: readonly string[];

@@ -59,7 +59,6 @@ function wholeForm(name: string, table: SettingTable, label: string): readonly s
   return [header(takesName ? name : setting.exampleName), ...required, ...below];
 }
 
-/** The labels of all sections that have `key`. */
 function sectionsWith(key: string, table: SettingTable, label: string): readonly string[] {
   const here = Object.hasOwn(table, key) ? [label] : [];
   const below = Object.entries(table).flatMap(([name, setting]) => {

@@ -31,7 +31,6 @@ export function violation(
   return [{ paths, message, fix }];
 }
 
-/** The paths of several settings of one section. */
 export function pathsIn(section: string, ...keys: readonly string[]): readonly Path[] {
   return keys.map((key) => [section, key]);
 }

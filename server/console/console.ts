@@ -124,7 +124,6 @@ async function render(
   return cookie === undefined ? shown : withCookie(shown, cookie);
 }
 
-/** Renders an error response as a page. */
 function refusal(refused: Refusal, message: IncomingMessage, ssoUrl?: string): WebResponse {
   const path = backOf(message.url ?? '/');
   const { error } = refused;

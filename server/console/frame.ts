@@ -40,7 +40,6 @@ ${body}
 `;
 }
 
-/** The top of a page. */
 export function heading(
   title: Html | string,
   more: {

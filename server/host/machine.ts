@@ -12,7 +12,6 @@ import { stableAddress } from '../../io/stable-address.ts';
 export interface Machine {
   /** The addresses at which other machines can reach it, except temporary ones. */
   readonly addresses: readonly string[];
-  /** The networks of its private addresses. */
   readonly privateNetworks: readonly string[];
   readonly isRoot: boolean;
   /** The command that runs `akamu` here. */

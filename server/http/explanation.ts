@@ -23,7 +23,6 @@ export function decodeExplanation(header: unknown): Explanation | undefined {
   return problem === undefined ? undefined : { problem, fix, command };
 }
 
-/** The members of a response that has warnings. */
 export function warningMembers(warnings: readonly Explanation[]) {
   const explanations = warnings.map((each) => toExplanation({ ...each, details: undefined }));
   return { warnings: warnings.map(explanationText), explanations };

@@ -14,7 +14,6 @@ const FIRST_BYTES_MS = 1_000;
 
 export interface Intercepted {
   readonly socket: Socket;
-  /** Hands a connection to the server. */
   readonly serve: (socket: Socket) => void;
   /** Calls `then` with the bytes received so far, once `isEnough` accepts them. They stay unread. */
   readonly peek: (isEnough: (start: Buffer) => boolean, then: (start: Buffer) => void) => void;

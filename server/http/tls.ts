@@ -247,7 +247,6 @@ function versions({ protocols }: TlsConfig): Pick<ServerOptions, 'minVersion' | 
   };
 }
 
-/** Why clients reject a certificate, or soon will. */
 function warningsFor(
   certificate: X509Certificate,
   { baseUrl, formerBaseUrls }: OwnUrls,

@@ -8,7 +8,6 @@ import type { Store, TermRow } from '../../io/store/store.ts';
 
 /** The interface of a running node for operators and jobs. Features declare further members. */
 export interface OperatorSide {
-  /** This node's ID. */
   readonly id: string;
   readonly records: Pick<Store, 'load' | 'select'>;
   /** Grows whenever a record of this kind changes in `records`. A restart replaces both. */

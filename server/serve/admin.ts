@@ -42,7 +42,6 @@ import { createServer, send } from '../http/server.ts';
 import type { Engine } from '../node/engine.ts';
 import { ROUTES, SINGLE_SIGN_ON } from '../routes.ts';
 
-/** The dependencies of the listener. */
 export interface AdminViews
   extends Omit<
     AuthenticationOptions,

@@ -51,7 +51,6 @@ type Routes = ReturnType<typeof withLog>;
 export class NodeListeners {
   readonly servers: Listeners;
   readonly firstLogin: FirstLogin = new FirstLogin();
-  /** Renders the metrics. */
   readonly scrape: () => string;
   readonly #node: ServerNode;
   readonly #refusals: Refusals;
@@ -99,7 +98,6 @@ export class NodeListeners {
     return this.#addresses;
   }
 
-  /** Stops renewing the listeners' TLS certificates. */
   stopRenewals(): void {
     this.#acmeTls?.close();
     this.#estTls?.close();

@@ -20,7 +20,6 @@ import { passesReadyz } from '../http/health.ts';
 import { storeMeter } from '../node/meter.ts';
 import type { ServerEngine } from './engine.ts';
 
-/** Counts the core's inputs and effects. */
 export function watchCore(metrics: Metrics): Watch {
   let cause: Input | undefined;
   return {

@@ -17,7 +17,6 @@ import {
 import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { readDatabaseUrl } from '../../../io/store/database-url.ts';
 
-/** What is wrong, and what to write instead. */
 export interface FormatError {
   readonly message: string;
   readonly fix: string;

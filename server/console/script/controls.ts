@@ -353,7 +353,6 @@ export function element<K extends keyof HTMLElementTagNameMap>(
   return Object.assign(document.createElement(tag), { textContent: text }, properties);
 }
 
-/** A `div` of this class. */
 export function box(className: string, ...children: readonly HTMLElement[]): HTMLElement {
   const node = element('div', '', { className });
   node.append(...children);

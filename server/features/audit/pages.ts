@@ -63,7 +63,6 @@ const FILTERS = {
   since: { title: 'Since', type: 'date' },
   until: { title: 'Before', type: 'date' },
 } as const;
-/** The pages that fields link to. */
 const LINKS: ReadonlyMap<string, string> = new Map([
   ['serial', '/certificates/'],
   ['account', '/accounts/'],

@@ -160,7 +160,6 @@ export function sentenceParts(event: Event): readonly string[] {
   return parts && isComplete ? parts : [`caused the event “${event.event}”`];
 }
 
-/** The whole sentence, as plain text. */
 export function sentenceText(event: Event): string {
   const action = sentenceParts(event).map((part, index) => {
     return index % 2 === 0 ? part : valueText(event[part]);

@@ -78,7 +78,6 @@ export class CopyVerifier {
     this.#freeBytes = maxBytes;
   }
 
-  /** Takes the next line of the file. */
   add(row: string): void {
     this.#rows++;
     if (row.trim() === '') return;

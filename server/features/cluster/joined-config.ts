@@ -27,7 +27,6 @@ export interface JoinRoute {
   readonly ownAddress: string;
 }
 
-/** The paths of a file on this machine and on the queried node. */
 export interface PathMapping {
   readonly here: string;
   readonly there: string;
@@ -41,7 +40,6 @@ export const LOCAL_LOG_KEY: string = `${CA_FOLDER}/${LOG_KEY_NAME}`;
 /** The cluster secret's path on this machine. It is the default too. */
 export const LOCAL_SECRET: string = `${CA_FOLDER}/${SECRET_FILE_NAME}`;
 
-/** The paths of a CA's files on this machine. */
 export function localCaPaths({ id, isDefault }: Pick<CaLocations, 'id' | 'isDefault'>) {
   const folder = isDefault ? CA_FOLDER : `${CA_FOLDER}/${id}`;
   return { key: `${folder}/key.pem`, cert: `${folder}/cert.pem`, root: `${folder}/root.pem` };

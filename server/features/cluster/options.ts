@@ -27,7 +27,6 @@ const BULK_PAGE: DeltaLimits = { records: 2_000, bytes: 2 * 1024 * 1024 };
 /** The maximum size of a decompressed message: a delta and a push, plus headroom. */
 const INFLATED_BYTES = 64 * 1024 * 1024;
 
-/** The gossip URL at which other nodes reach this one. */
 export function advertisedUrl(config: Config, hostname: string): string {
   const url = ownUrl(config, hostname);
   assert(url !== undefined, 'a cluster node must listen on TCP or advertise a URL');

@@ -48,7 +48,6 @@ const TEST_TIMEOUT_MS = 12_000;
 /** Chat services allow about one post a second. */
 const BETWEEN_POSTS_MS = 1_000;
 
-/** The configured channels. */
 export function createChannels(config: NoticesConfig, tlsFor: TlsFor): readonly Channel[] {
   const { webhookUrl, smtpUrl: url, mailTo } = config;
   return [

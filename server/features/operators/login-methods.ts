@@ -42,7 +42,6 @@ export function ssoIdentity({ ssoIssuer, lastLogin }: Operator): readonly string
   ];
 }
 
-/** Why a person has their role, or has lost it. */
 export function roleReasons({ lastLogin, hasLostRole }: Operator): readonly string[] {
   if (lastLogin === undefined) return [];
   const { claim, values } = lastLogin;

@@ -46,7 +46,6 @@ export async function showIdentity(values: OptionValues, context: Context): Prom
   show(values, context, descriptor, pageOf);
 }
 
-/** Gives the running node a new encapsulation key. */
 export async function rotateKey(values: OptionValues, context: Context): Promise<void> {
   const config = await findServer(values, context);
   const descriptor = await callRoute(config, 'POST /admin/gossip/rotate', {});

@@ -29,7 +29,6 @@ import { readConfig } from '../../../config/read.ts';
 import { GOSSIP_PORT, SHORT_FILE_HEADER } from '../../../config/starter.ts';
 import type { Invitation } from './invitation-file.ts';
 
-/** The host that joins. */
 export interface NewHost {
   /** The IP address at which the other nodes reach it. */
   readonly address: string;

@@ -52,7 +52,6 @@ export function thisSystem(): System {
   };
 }
 
-/** Where the service keeps its parts. */
 export function servicePaths({ root }: System) {
   return {
     config: join(root, 'etc/akamu/akamu.toml'),
