@@ -55,7 +55,7 @@ words=(akamu ${words.map(quoted).join(' ')}); CURRENT=$#words; PREFIX=$words[-1]
   fish: (words) => `source ./script; complete -C ${quoted(['akamu', ...words].join(' '))}`,
 };
 
-for (const shell of Object.keys(SHELLS) as keyof (typeof SHELLS)[]) {
+for (const shell of Object.keys(SHELLS) as Shell[]) {
   if (spawnSync(shell, ['-c', 'true']).status !== 0) {
     skip(test, `completion in ${shell}`, `${shell} is not installed`);
     continue;

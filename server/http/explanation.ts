@@ -1,7 +1,7 @@
 // Sends the parts of a warning beside its text, so that a command can lay it out.
 
 import { unescape as percentDecode } from 'node:querystring';
-import { type Explanation, explanationText, toExplanation } from '../../core/lib/explanation.ts';
+import { type Explanation, explanationText } from '../../core/lib/explanation.ts';
 import { isJsonObject, parseJson } from '../../core/lib/json.ts';
 import { printable } from '../../io/printable.ts';
 
@@ -23,7 +23,14 @@ export function decodeExplanation(header: unknown): Explanation | undefined {
   return problem === undefined ? undefined : { problem, fix, command };
 }
 
+/** The members of a response that has warnings. */
 export function warningMembers(warnings: readonly Explanation[]) {
-  const explanations = warnings.map((each) => toExplanation({ ...each, details: undefined }));
-  return { warnings: warnings.map(explanationText), explanations };
+  return {
+    warnings: warnings.map(explanationText),
+    explanations: warnings.map(({ problem, fix, command }) => ({
+      problem,
+      ...(fix && { fix }),
+      ...(command && { command }),
+    })),
+  };
 }

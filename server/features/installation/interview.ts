@@ -11,8 +11,7 @@ import { writeNewPassphrase } from '../../../io/pki/crypto/random-passphrase.ts'
 import { problemText } from '../../../io/problem-text.ts';
 import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
 import { WIDTH } from '../../cli/layout.ts';
-import { readPassphraseFile } from '../../cli/passphrase-file.ts';
-import { warnIfGiven } from '../../cli/server-command.ts';
+import { readPassphraseFile, warnIfGiven } from '../../cli/server-command.ts';
 import type { Prompt } from '../../cli/terminal.ts';
 import { type Answers, defaultPort, HTTPS_PORT } from '../../config/starter.ts';
 import { machineName, thisMachine } from '../../host/machine.ts';

@@ -12,7 +12,7 @@ import {
   UsageError,
 } from '../../cli/command.ts';
 import { confirm, findServer, note, report, show, warnIfGiven } from '../../cli/server-command.ts';
-import type { ShownJournal } from './held-routes.ts';
+import type { ShownJournal } from './routes.ts';
 
 const ACTIONS = {
   apply: {

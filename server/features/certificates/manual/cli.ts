@@ -27,9 +27,8 @@ import {
   UsageError,
 } from '../../../cli/command.ts';
 import { outputPath, PKCS12_NAME, requirePrinted } from '../../../cli/output-file.ts';
-import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
 import { daysOption } from '../../../cli/search-results.ts';
-import { findServer, show, warn } from '../../../cli/server-command.ts';
+import { findServer, readPassphraseFile, show, warn } from '../../../cli/server-command.ts';
 import { splitNames } from '../api/name-list.ts';
 import { certificateNamedBy } from '../cli/serial.ts';
 import { csrRenewalOutput, renewalOutput, requireOwnPkcs12 } from './files/in-place.ts';
