@@ -3,8 +3,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { listDetails } from '../../health/check.ts';
-import { adviceCard, findingsCard } from './findings-card.ts';
 import { backupText, coverageText, detailLines } from './findings-text.ts';
+import { adviceCard, findingsCard } from './page.ts';
 import type { ShownFinding } from './schemas.ts';
 import { countedAt } from './stats.ts';
 

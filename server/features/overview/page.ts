@@ -1,9 +1,10 @@
 // The first page: findings, the cluster, upcoming expiries, issuance and failures.
-// Invariant: a figure that is a link leads to what it counts.
+// Invariant: a figure that is a link leads to what it counts, and an unread list never shows as empty.
 // Never here: counting (server/features/certificates/queries/statistics.ts).
 
 import { formatDate, formatSecond } from '../../../io/printable.ts';
-import { capitalized, number } from '../../console/format.ts';
+import { renderFix } from '../../console/controls.ts';
+import { badge, capitalized, number } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
 import { type ConsolePage, consolePage } from '../../console/page.ts';
@@ -17,8 +18,10 @@ import type { Statistics, Week } from '../certificates/queries/statistics.ts';
 import { healthOf } from '../cluster/console/health.ts';
 import { clusterSummary } from '../cluster/console/page.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
-import { adviceCard, findingsCard } from './findings-card.ts';
-import type { FindingList } from './schemas.ts';
+import { backupText, coverageText, detailLines, graceText, summarize } from './findings-text.ts';
+import type { FindingList, ShownFinding } from './schemas.ts';
+
+const TONES = { error: 'bad', warning: 'warn', advice: 'plain' } as const;
 
 export const OVERVIEW_PAGES: readonly ConsolePage[] = [
   consolePage({
@@ -128,4 +131,35 @@ function listPath(week: Week): string {
 
 function labelOf(ms: number): string {
   return new Date(ms).toLocaleString('en', { month: 'short', day: 'numeric', timeZone: 'UTC' });
+}
+
+/** The errors and warnings. `cluster` is the verdict on the cluster. */
+export function findingsCard(list: FindingList | undefined, nowMs: number, cluster?: string): Html {
+  const findings = list?.findings.filter(({ severity }) => severity !== 'advice') ?? [];
+  const tone = findings[0] ? TONES[findings[0].severity] : 'good';
+  const verdict = list ? badge(summarize(findings), tone) : badge('status unavailable', 'bad');
+  const notes = [list && coverageText(list), graceText(cluster, list?.findings)];
+  const backup = backupText(list?.lastBackupMs, nowMs);
+  return html`<section class="card findings"><h2>Health ${verdict}</h2>
+${backup && html`<p class="note">Last backup: ${backup}.</p>`}
+${notes.flatMap((note) => (note ? html`<p class="note">${capitalized(note)}.</p>` : []))}
+${findings.length === 0 ? undefined : html`<ul>${findings.map(renderFinding)}</ul>`}
+</section>`;
+}
+
+export function adviceCard(list: FindingList | undefined): Html | undefined {
+  const advice = list?.findings.filter(({ severity }) => severity === 'advice') ?? [];
+  if (advice.length === 0) return undefined;
+  return html`<details class="card findings"><summary id="advice">Advice ${badge(String(advice.length))}</summary>
+<ul>${advice.map(renderFinding)}</ul>
+</details>`;
+}
+
+function renderFinding(finding: ShownFinding): Html {
+  const { code, severity, message, fix, command, page } = finding;
+  return html`<li><span>${badge(severity, TONES[severity])}</span><div>
+<h3>${page === null ? message : html`<a href="${page}">${message}</a>`}</h3>
+${detailLines(finding).map((line) => html`<span class="detail">${line}</span>`)}
+<p>${renderFix(fix, command)}</p>
+</div><p class="code">Code: <code>${code}</code></p></li>`;
 }
