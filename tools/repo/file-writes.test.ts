@@ -56,7 +56,7 @@ const WRITERS: Readonly<Record<string, string>> = {
   'io/pki/signer/token-process.ts': 'writeFileSync',
   'server/features/backup/destination.ts': 'rmSync writeFileSync',
   'server/features/backup/restore-plan.ts': 'mkdtempSync rmdirSync',
-  'server/host/compile-cache.ts': 'chmodSync mkdirSync rmSync',
+  'server/host/compile-cache.ts': 'chmodSync mkdirSync',
   'server/recorder.ts': 'mkdirSync openSync unlinkSync writeSync',
   // These open files only to read them.
   'io/dns/hosts-file.ts': 'openSync',
@@ -84,7 +84,8 @@ import {\n  open,\n  readFile,\n} from 'node:fs/promises';`;
 });
 
 function writesIn(text: string): string {
-  const uses = text.matchAll(/(?:import \{([^}]*)\} from )?['"](?:node:)?fs(?:\/promises)?['"]/g);
+  const code = text.replace(/^import type .*$/gm, '');
+  const uses = code.matchAll(/(?:import \{([^}]*)\} from )?['"](?:node:)?fs(?:\/promises)?['"]/g);
   const names = [...uses].flatMap(([, list = '*']) => list.split(','));
   const calls = /files\/(?:volume|file-calls)\.ts'/.test(text) && text.match(VOLUME_WRITES);
   return [...names, ...new Set(calls || [])]

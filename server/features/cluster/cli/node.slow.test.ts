@@ -160,7 +160,7 @@ test('a file that is not a descriptor is rejected before any request is sent', a
   writeFileSync(file, '{');
   assert.match(
     (await akamu(member, 'node', 'register', file)).err,
-    'is not valid JSON; create it with',
+    'is not a node descriptor (not valid JSON); create it',
   );
   writeFileSync(file, '{"node":"x"}');
   const { code, err } = await akamu(member, 'node', 'register', file);
