@@ -57,7 +57,9 @@ test.before(async () => {
   node.edit(() => listeners + configText(node.data, '', sections));
   await node.start();
 });
-test.after(() => Promise.all([node.stop(), provider.close()]));
+test.after(async () => {
+  await Promise.all([node.stop(), provider.close()]);
+});
 
 function csrFor(commonName: string): string {
   const key = generateCaKey('ec:P-256', randomBytes);
