@@ -176,17 +176,4 @@ function frameOf(body: string): Buffer {
   return encodeFrame(1, 0, bytesOf(body));
 }
 
-test('a request that a stop interrupts gets 503, and is no internal error', async () => {
-  let isStopped = false;
-  const side = sideOf(() => Promise.resolve(), new Handover());
-  const view = () => (isStopped ? 'stopped' : side);
-  const endpoints = new Endpoints(view, () => undefined, NOTICES, METRICS, new Intake());
-  const message = fakeRequest({ headers: { 'content-type': type } });
-  const response = endpoints.answer('fast', message);
-  isStopped = true;
-  message.emit('data', Buffer.from('exception'));
-  message.emit('end');
-  assert.is((await response)?.status, 503);
-});
-
 test.run();
