@@ -8,7 +8,7 @@ import { auditPendingExports } from '../features/ca/key-export.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
 import { auditRejoin } from '../features/cluster/rejoin.ts';
 import { FEATURES } from '../features.ts';
-import { runSingletonJobs } from '../node/jobs.ts';
+import { runSingletonJobs, type Task } from '../node/jobs.ts';
 import type { ServerNode } from './node.ts';
 
 const READY_CHECK_MS = 500;
@@ -16,6 +16,8 @@ const READY_CHECK_MS = 500;
 const JOBS_MS = 30_000;
 
 export class BackgroundTasks {
+  /** Empty until the start. */
+  jobs: readonly Task[] = [];
   readonly #node: ServerNode;
   readonly #stops: (() => void)[] = [];
 
@@ -34,12 +36,13 @@ export class BackgroundTasks {
     });
     const { reader, tlsFor, slots, health, secret, rowCheck, backfill } = this.#node;
     const context = { config, reader, tlsFor, slots, health, log };
-    const jobs = await Promise.all(FEATURES.map((feature) => feature.jobs?.(context) ?? []));
+    const added = await Promise.all(FEATURES.map((feature) => feature.jobs?.(context) ?? []));
     // The checks start first, so that the other jobs can wait for their result.
-    const tasks = [health.task, secret.task, rowCheck, backfill ?? [], ...jobs].flat();
+    const jobs = [health.task, secret.task, rowCheck, backfill ?? [], ...added].flat();
+    this.jobs = jobs;
     const { gossip } = live.current;
     const pollMs = gossip && leasePollMs(gossip.ownershipTtlSecs * 1000);
-    const running = runSingletonJobs(engine.operator, holdsJobsLease, tasks, log, JOBS_MS, pollMs);
+    const running = runSingletonJobs(engine.operator, holdsJobsLease, jobs, log, JOBS_MS, pollMs);
     this.#node.components.push(running);
     this.#stops.push(running.stop);
   }

@@ -1,0 +1,59 @@
+// Runs a node's background work under its own schedulers, at the moments that a test chooses.
+
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import * as assert from 'uvu/assert';
+import type { FileNode } from '../../features/cluster/testing/file-node.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import type { ClusterTask } from '../../node/jobs.ts';
+import { BackgroundTasks } from '../tasks.ts';
+
+/** A `FileNode` is at acme.test, but listens only on loopback. */
+const UNREACHABLE = /code="config-blocks-clients" subject="base_url points to/;
+
+/** The section of a second CA. */
+export function labCa({ data }: FileNode): string {
+  const files = `key_file = "${data}/lab/key.pem"\ncert_file = "${data}/lab/cert.pem"`;
+  return `[[ca]]\nid = "lab"\nrequire_profile = false\n${files}\n`;
+}
+
+/** The intervals that `first` and the tasks set fire only at `tick`, which waits for the jobs. */
+export async function startTasks(node: FileNode, first?: () => unknown) {
+  const real = setInterval;
+  const actions: (() => unknown)[] = [];
+  const timer = { unref: (): unknown => timer };
+  Object.assign(globalThis, { setInterval: (action: () => void) => actions.push(action) && timer });
+  const pending: unknown[] = [];
+  const called = new Set<object>();
+  const track = <T extends object>(owner: T, method: keyof T): T => {
+    const call = owner[method] as (...values: unknown[]) => unknown;
+    const tracked = (...values: unknown[]) => {
+      if (method === 'run') called.add(owner);
+      pending.push(call(...values));
+      return pending.at(-1);
+    };
+    return call ? Object.assign(owner, { [method]: tracked }) : owner;
+  };
+  try {
+    await first?.();
+    // The scheduler waits for the lease between `isWanted` and `run`.
+    const { operator } = node.server.engine;
+    const tracked = (...caller: []) => track(operator(...caller) as OperatorSide, 'command');
+    Object.assign(node.server.engine, { operator: tracked });
+    const tasks = new BackgroundTasks(node.server);
+    await tasks.start();
+    for (const job of tasks.jobs) track(track(job as ClusterTask, 'isWanted'), 'run');
+    const tick = async (): Promise<void> => {
+      pending.push(...actions.map((action) => action()));
+      while (pending.length > 0) await Promise.allSettled(pending.splice(0)).then(() => nextTurn());
+    };
+    return { jobs: tasks.jobs, called, tick };
+  } finally {
+    globalThis.setInterval = real;
+  }
+}
+
+export function assertNoOtherWarnings(node: FileNode, expected: readonly RegExp[] = []): void {
+  const isExpected = (line: string) => [UNREACHABLE, ...expected].some((each) => each.test(line));
+  const others = node.lines.filter((line) => /^(WARN|ERROR)/.test(line) && !isExpected(line));
+  assert.is(others.join(''), '', 'the node must log no other warning or error');
+}
