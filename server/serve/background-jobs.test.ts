@@ -28,16 +28,16 @@ interface Case {
 
 const test = fixSuite();
 const provider = new FaultyProvider();
-/** Each node has its own, which shows who has sent a mail. */
+/** Each node has its own mail server, which shows who has sent a mail. */
 const mailServers = new Map<FileNode, MailServer>();
 const schedulers = new Map<object, Awaited<ReturnType<typeof startTasks>>>();
-/** Of the jobs lease. */
+/** It holds the jobs lease, until it stops. */
 let holder: FileNode;
 let other: FileNode;
 
 test.before(() => provider.start());
 test.after(() => provider.close());
-test.after(() => mailServers.values().forEach((server) => void server.close()));
+test.after(() => mailServers.forEach((server) => void server.close()));
 
 const CASES: Readonly<Record<string, Case>> = {
   'each node: run the health checks, each node: send notifications': {
@@ -65,13 +65,11 @@ const CASES: Readonly<Record<string, Case>> = {
       other.edit((text) => `${text}\n[server]\n${paths}`);
       await other.restart();
       await runJobs();
-      assert.equal(
-        onBoth(({ server }) => server.secret.failures.length),
-        [0, 1],
-      );
+      const failures = () => onBoth(({ server }) => server.secret.failures.length);
+      assert.equal(failures(), [0, 1]);
       rmSync(folder);
       await runJobs();
-      assert.equal(other.server.secret.failures, []);
+      assert.equal(failures(), [0, 0]);
       assert.equal(readFileSync(`${folder}/file`), readFileSync(holder.server.secret.file));
     },
   },
@@ -85,10 +83,8 @@ const CASES: Readonly<Record<string, Case>> = {
       for (const { server } of [holder, other]) server.journal.rows.dueMonoMs = 0;
       await runJobs();
       await awaitState('revoked', serial);
-      assert.equal(
-        onBoth(({ lines }) => lines.join().includes('from the journal')),
-        [false, true],
-      );
+      const hasRepaired = onBoth(({ lines }) => lines.join().includes('from the journal'));
+      assert.equal(hasRepaired, [false, true]);
     },
   },
   'each node: complete the search index': {
@@ -117,7 +113,8 @@ const CASES: Readonly<Record<string, Case>> = {
       await replicate(other);
       saveBackupTime(holder.server.config, 'data', Date.now() - 10 * DAY_MS);
       await runJobs();
-      await takeOver();
+      await holder.stop();
+      await runJobs([other]);
       assert.match(other.lines.join(), 'backups have stopped');
       assert.equal(mailed(/backups have stopped/), [['backups have stopped'], []]);
     },
@@ -130,7 +127,8 @@ const CASES: Readonly<Record<string, Case>> = {
       await logIn(other, 'not-due', '20');
       await awaitState('valid', await logIn(holder, 'ann', '5'), await logIn(other, 'bob', '6'));
       await runJobs();
-      await takeOver();
+      await holder.stop();
+      await runJobs([other]);
       assert.equal(mailed(/[\w-]+(?=@example\.com)/), [['ann', 'bob'], []]);
     },
   },
@@ -181,10 +179,6 @@ async function runJobs(nodes = [other, holder]): Promise<void> {
   }
   const called = [...schedulers.get(nodes[0]!.server)!.called].map(nameOf);
   if (nodes[0] !== last) assert.not.match(called.join(), 'one node', 'these jobs need the lease');
-}
-
-function takeOver(): Promise<void> {
-  return holder.stop().then(() => runJobs([other]));
 }
 
 async function createNode(name: string, settings = '', gossip = ''): Promise<FileNode> {

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import * as assert from 'uvu/assert';
 import type { FileNode } from '../../features/cluster/testing/file-node.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import type { ClusterTask } from '../../node/jobs.ts';
+import type { ClusterTask, Task } from '../../node/jobs.ts';
 import { BackgroundTasks } from '../tasks.ts';
 
 /** A `FileNode` is at acme.test, but listens only on loopback. */
@@ -23,12 +23,12 @@ export async function startTasks(node: FileNode, first?: () => unknown) {
   const timer = { unref: (): unknown => timer };
   Object.assign(globalThis, { setInterval: (action: () => void) => actions.push(action) && timer });
   const pending: unknown[] = [];
-  const called = new Set<object>();
+  const called = new Set<Task>();
   const track = <T extends object>(owner: T, method: keyof T): T => {
-    const call = owner[method] as (...values: unknown[]) => unknown;
+    const call = owner[method] as ((...values: unknown[]) => unknown) | undefined;
     const tracked = (...values: unknown[]) => {
-      if (method === 'run') called.add(owner);
-      pending.push(call(...values));
+      if (method === 'run') called.add(owner as Task);
+      pending.push(call!(...values));
       return pending.at(-1);
     };
     return call ? Object.assign(owner, { [method]: tracked }) : owner;
