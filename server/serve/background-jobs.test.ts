@@ -5,6 +5,7 @@ import { X509Certificate } from 'node:crypto';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import * as assert from 'uvu/assert';
 import { diskReading } from '../../core/features/acme/orders/disk-reserve.ts';
+import { JOBS_LEASE } from '../../core/features/cluster/jobs-lease.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { FaultyProvider } from '../../tools/rig/faulty-provider.ts';
@@ -38,6 +39,10 @@ let other: FileNode;
 test.before(() => provider.start());
 test.after(() => provider.close());
 test.after(() => mailServers.forEach((server) => void server.close()));
+
+/** A node logs these or not, depending on how soon its peer starts, restarts or responds. */
+const SLOW_PEER = /gossip: (this node is new|peer is unreachable|peer may be missing|no KEM key)/;
+const UNCONFIRMED = /gossip: acknowledging writes that no peer has stored/;
 
 const CASES: Readonly<Record<string, Case>> = {
   'each node: run the health checks, each node: send notifications': {
@@ -113,8 +118,7 @@ const CASES: Readonly<Record<string, Case>> = {
       await replicate(other);
       saveBackupTime(holder.server.config, 'data', Date.now() - 10 * DAY_MS);
       await runJobs();
-      await holder.stop();
-      await runJobs([other]);
+      await takeOver();
       assert.match(other.lines.join(), 'backups have stopped');
       assert.equal(mailed(/backups have stopped/), [['backups have stopped'], []]);
     },
@@ -127,8 +131,7 @@ const CASES: Readonly<Record<string, Case>> = {
       await logIn(other, 'not-due', '20');
       await awaitState('valid', await logIn(holder, 'ann', '5'), await logIn(other, 'bob', '6'));
       await runJobs();
-      await holder.stop();
-      await runJobs([other]);
+      await takeOver();
       assert.equal(mailed(/[\w-]+(?=@example\.com)/), [['ann', 'bob'], []]);
     },
   },
@@ -146,7 +149,6 @@ const CASES: Readonly<Record<string, Case>> = {
     },
   },
   'one node: apply imported revocations': {
-    warnings: [/writes that no peer has stored/, /peer may be missing/],
     run: async () => {
       await holder.stop();
       const serial = await issue(other, 'a.test', '--ca', 'lab');
@@ -173,12 +175,20 @@ function onBoth<T>(read: (node: FileNode) => T): T[] {
 async function runJobs(nodes = [other, holder]): Promise<void> {
   const last = nodes.at(-1)!;
   await last.until('lead', () => holdsJobsLease(last.server.engine.operator() as OperatorSide));
+  const lease = `SELECT id FROM records WHERE id = '${JOBS_LEASE}'`;
+  await other.until('know of the lease', () => sql(other, lease).length > 0);
   for (const node of [...nodes, ...nodes]) {
     if (!schedulers.has(node.server)) schedulers.set(node.server, await startTasks(node));
     await schedulers.get(node.server)!.tick();
   }
   const called = [...schedulers.get(nodes[0]!.server)!.called].map(nameOf);
   if (nodes[0] !== last) assert.not.match(called.join(), 'one node', 'these jobs need the lease');
+}
+
+async function takeOver(): Promise<void> {
+  await replicate(holder);
+  await holder.stop();
+  await runJobs([other]);
 }
 
 async function createNode(name: string, settings = '', gossip = ''): Promise<FileNode> {
@@ -224,11 +234,10 @@ function mailed(pattern: RegExp): string[][] {
 
 test('every job has a case', async () => {
   const { jobs } = await startTasks(await (await createNode('alone')).start());
-  const listed = Object.keys(CASES).flatMap((names) => names.split(', '));
-  assert.equal(jobs.map(nameOf).sort(), listed.sort());
+  assert.equal(jobs.map(nameOf).sort(), Object.keys(CASES).join(', ').split(', ').sort());
 });
 
-for (const [name, { settings, warnings, run }] of Object.entries(CASES)) {
+for (const [name, { settings, warnings = [], run }] of Object.entries(CASES)) {
   test(name, async () => {
     holder = await (await createNode('holder', settings?.())).start();
     other = await createNode('other', settings?.(), `peers = ["${holder.url}"]`);
@@ -236,7 +245,7 @@ for (const [name, { settings, warnings, run }] of Object.entries(CASES)) {
     cpSync(holder.data, other.data, { recursive: true, filter });
     await other.start();
     await run();
-    for (const node of [holder, other]) assertNoOtherWarnings(node, warnings);
+    onBoth((node) => assertNoOtherWarnings(node, [SLOW_PEER, UNCONFIRMED, ...warnings]));
   });
 }
 
