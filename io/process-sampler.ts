@@ -3,15 +3,7 @@
 
 import { subscribe } from 'node:diagnostics_channel';
 
-export type ProcessSample = Readonly<
-  Record<
-    | 'akamu_event_loop_lag_max_seconds'
-    | 'process_resident_memory_bytes'
-    | 'process_cpu_seconds_total'
-    | 'process_start_time_seconds',
-    number
-  >
->;
+export type ProcessSample = ReturnType<ReturnType<typeof processSampler>>;
 
 /** How often the event loop delay is measured. Waking up is most of an idle node's CPU time. */
 const BUSY_TICK_MS = 20;
@@ -39,7 +31,7 @@ const EVENT_LOOP: EventLoop = {
 };
 
 /** Samples this process. Its timer does not keep the process alive. */
-export function processSampler(): () => ProcessSample {
+export function processSampler() {
   const startTimeSeconds = Math.round(Date.now() / 1000 - process.uptime());
   const lag = new LagMonitor(EVENT_LOOP);
   // Node.js publishes this for every listener, before the request's handler runs.

@@ -1,29 +1,8 @@
 // The reasons for rejecting a peer message. Each has a distinct name (its metric label), HTTP
 // status and log line. No part of a rejected message is used.
 
-export type RefusalName =
-  | 'header'
-  | 'removed'
-  | 'sender'
-  | 'signature'
-  | 'decryption'
-  | 'recipient'
-  | 'boot'
-  | 'secret'
-  | 'replay'
-  | 'freshness'
-  | 'size'
-  | 'decoding'
-  | 'unbound'
-  | 'identity'
-  | 'no-kem-key'
-  | 'no-fast-key'
-  | 'busy';
-
 /** docs/internals/reference/peer-channel.md has the order of the checks. */
-export const REFUSALS: {
-  readonly [name in RefusalName]: { readonly status: number; readonly line: string };
-} = {
+export const REFUSALS = {
   header: { status: 400, line: 'gossip: X-Akamu-Node-Id header is missing or malformed' },
   removed: { status: 410, line: 'gossip: X-Akamu-Node-Id belongs to a removed node' },
   sender: { status: 403, line: 'gossip: X-Akamu-Node-Id is not a known node' },
@@ -51,6 +30,8 @@ export const REFUSALS: {
   'no-fast-key': { status: 428, line: 'gossip: session key is missing or outdated' },
   busy: { status: 429, line: 'gossip: too many concurrent messages' },
 };
+
+export type RefusalName = keyof typeof REFUSALS;
 
 export const REFUSAL_NAMES: readonly RefusalName[] = Object.keys(REFUSALS) as RefusalName[];
 

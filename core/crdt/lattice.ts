@@ -46,18 +46,9 @@ export const MAX_SET_MEMBERS = 256;
 const RANKED = /^[0-9]{3}:[a-z][a-z0-9-]{0,39}$/;
 
 /** All the lattices that exist. */
-export const LATTICES: {
-  readonly status: (values: readonly string[]) => Lattice;
-  readonly ranked: Lattice;
-  readonly max: Lattice;
-  readonly first: Lattice;
-  readonly last: Lattice;
-  readonly set: Lattice;
-  readonly lease: Lattice;
-  readonly opaque: Lattice;
-} = {
+export const LATTICES = {
   /** An ordered enum: the value that comes later in the list wins. */
-  status: (values) =>
+  status: (values: readonly string[]) =>
     chain(
       (json): json is Json => typeof json === 'string' && values.includes(json),
       (a, b) => values.indexOf(a as string) - values.indexOf(b as string),
@@ -78,7 +69,7 @@ export const LATTICES: {
     join: (a, b) => boundedUnion(a as readonly string[], b as readonly string[]),
     leq: (a, b) => sameJson(boundedUnion(a as readonly string[], b as readonly string[]), b),
     validate: isSet,
-  },
+  } as Lattice,
   /** The highest epoch, then the earliest claim, the smaller node ID, release and renewals. */
   lease: chain(isLease, (a, b) => compareLease(a as Lease, b as Lease)),
   /**
@@ -90,7 +81,7 @@ export const LATTICES: {
     join: (a, b) => shaped(a, b, (lattice) => lattice.join(a, b), a, b),
     leq: (a, b) => shaped(a, b, (lattice) => lattice.leq(a, b), false, true),
     validate: (json): json is Json => isJson(json, UNKNOWN_BOUNDS),
-  },
+  } as Lattice,
 };
 
 export function first<T extends Json>(at: Timestamp, value: T): First<T> {

@@ -12,9 +12,12 @@ export interface Changes {
   readonly records: readonly StoredRecord[];
   readonly forget: readonly RecordKey[];
   readonly metadata: Metadata;
-  /** Records that are not replicated. */
+  /** Records that are not replicated: see `isLocal`. */
   readonly local?: readonly StoredRecord[];
-  /** New text for a small file outside the database, which restoring a backup does not rewind. */
+  /**
+   * New text for a small file outside the database, which restoring a backup does not rewind. It is
+   * written after the commit, and before any later effect.
+   */
   readonly sidecar?: string | undefined;
 }
 
@@ -91,7 +94,7 @@ export class CommitLog<T> {
     this.#listener.reached('commit');
     if (this.#isHalted) return;
     const changes = this.#gathered;
-    const sidecar = changes.findLast(hasSidecar)?.sidecar;
+    const sidecar = changes.findLast((each) => each.sidecar !== undefined)?.sidecar;
     const flight = { held: this.#held, sidecar, isCommitted: false };
     this.#flights.push(flight);
     this.#gathered = [];
@@ -156,10 +159,6 @@ export class CommitLog<T> {
     this.halt();
     this.#listener.failed(error);
   };
-}
-
-function hasSidecar({ sidecar }: Changes): boolean {
-  return sidecar !== undefined;
 }
 
 function touches(changes: readonly Changes[], keys: readonly RecordKey[]): boolean {

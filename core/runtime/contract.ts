@@ -4,13 +4,13 @@
 
 import type { RangeQuery, Selection } from '../crdt/columns.ts';
 import type { DigestKey } from '../crdt/digest.ts';
-import type { Metadata } from '../crdt/metadata.ts';
 import type { RecordKey, StoredRecord } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
 import type { NetworkEffect, NetworkInput, Release } from '../gossip/contract.ts';
 import type { GossipOptions } from '../gossip/gossip.ts';
 import type { LogEffect, MarkEffect } from '../lib/log.ts';
 import type { Sender } from '../lib/sender.ts';
+import type { Changes } from './commit-log.ts';
 import type { Result } from './result.ts';
 
 export interface ClusterOptions extends GossipOptions {
@@ -77,15 +77,8 @@ export type RuntimeInput<A extends App, Command> =
     };
 
 /** Makes all of this durable in one transaction. */
-export interface Persist {
+export interface Persist extends Changes {
   readonly kind: 'persist';
-  readonly records: readonly StoredRecord[];
-  readonly forget: readonly RecordKey[];
-  readonly metadata: Metadata;
-  /** Records that are not replicated: see `isLocal`. */
-  readonly local?: readonly StoredRecord[];
-  /** Written to a file outside the database after the commit, and before any later effect. */
-  readonly sidecar?: string | undefined;
 }
 
 /** Reads from the database, after every earlier `persist` and before every later one. */

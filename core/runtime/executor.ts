@@ -5,12 +5,11 @@
 // held answer only after its release as well. A load sees every earlier persist and no later one.
 // After a failure no input is accepted (fail-stop).
 
-import type { RecordKey } from '../crdt/record.ts';
 import type { Release } from '../gossip/contract.ts';
 import { assert } from '../lib/assert.ts';
 import type { Now } from '../lib/time.ts';
 import { type Changes, CommitLog, type Failed, type Storage } from './commit-log.ts';
-import type { Answer } from './contract.ts';
+import type { Answer, Load } from './contract.ts';
 
 export interface StateMachine<I, E> {
   step(now: Now, input: I): readonly E[];
@@ -45,13 +44,6 @@ export interface ExecutorPorts<E> extends Storage {
   /** Called once, when the node can no longer acknowledge anything. */
   readonly fail: Failed;
   readonly probe?: Probe<E> | undefined;
-}
-
-/** What a `load` effect reads. */
-interface Query {
-  readonly keys: readonly RecordKey[];
-  readonly selections: readonly unknown[];
-  readonly ranges: readonly unknown[];
 }
 
 type Action = () => void;
@@ -151,7 +143,7 @@ export class Executor<I, E extends { readonly kind: string }> {
 
   #dispatch(effect: E): void {
     if (effect.kind === 'persist') this.#log.append(effect as E & Changes);
-    else if (effect.kind === 'load') this.#load(effect as E & Query);
+    else if (effect.kind === 'load') this.#load(effect as E & Load);
     else if (effect.kind === 'release') this.#endHold(effect as E & Release);
     else if ((effect as Partial<Answer>).isHeld) this.#hold(effect as E & Answer);
     else if (!this.#log.isClean() && this.#table.waits(effect)) this.#log.hold(effect);
@@ -178,7 +170,7 @@ export class Executor<I, E extends { readonly kind: string }> {
   }
 
   /** A load need not wait, because storage serves it after the commits that it already has. */
-  #load(load: E & Query): void {
+  #load(load: E & Load): void {
     this.#log.flush(load.selections.length + load.ranges.length === 0 ? load.keys : undefined);
     this.#perform(load);
   }

@@ -26,18 +26,7 @@ export class LookupError extends Error {
 export class NoSuchRecord extends LookupError {}
 
 /** All methods follow CNAMEs, and reject with a LookupError. */
-export interface Resolver {
-  /** IPv6 addresses, then IPv4, in RFC 5952 form; at least one. */
-  addresses(name: string): Promise<readonly string[]>;
-  /** The TXT records at `name`, the strings of each joined; at least one. */
-  texts(name: string): Promise<readonly string[]>;
-  /** How much longer the server may cache the TXT records at `name`; 0 if there are none. */
-  textTtlSecs(name: string): Promise<number>;
-  /** The CAA record set at `name`; empty when there is none or no such name. */
-  caa(name: string): Promise<readonly CaaProperty[]>;
-  /** Fails all lookups in flight. */
-  cancel(): void;
-}
+export type Resolver = Pick<DnsResolver, keyof DnsResolver>;
 
 export interface ResolverOptions {
   /** `address`, `address:port` or `[address]:port`, in order of preference. Default: the system's. */
@@ -77,7 +66,7 @@ interface Step<T> {
   readonly isMissing?: boolean;
 }
 
-class DnsResolver implements Resolver {
+class DnsResolver {
   readonly #limits: DnsLimits;
   readonly #configured: boolean;
   readonly #hosts: HostsFile;
@@ -96,6 +85,7 @@ class DnsResolver implements Resolver {
     this.#servers = new DnsServers(dnsServers, limits);
   }
 
+  /** IPv6 addresses, then IPv4, in RFC 5952 form; at least one. */
   async addresses(name: string): Promise<readonly string[]> {
     const fixed = this.#configured ? [] : this.#fixedAddresses(name);
     if (fixed.length > 0) return fixed.filter(isIpv6).concat(fixed.filter((a) => !isIpv6(a)));
@@ -106,6 +96,7 @@ class DnsResolver implements Resolver {
     throw absence('A and AAAA', where, isMissing, `no A or AAAA record found for ${where}`);
   }
 
+  /** The TXT records at `name`, the strings of each joined; at least one. */
   async texts(name: string): Promise<readonly string[]> {
     const { records, where, isMissing } = await this.#follow('TXT', name, (owner) => {
       const lookup = this.#current().lookUp((channel) => channel.resolveTxt(owner));
@@ -115,6 +106,7 @@ class DnsResolver implements Resolver {
     throw absence('TXT', where, isMissing, `no TXT record found at ${where}`);
   }
 
+  /** How much longer the server may cache the TXT records at `name`; 0 if there are none. */
   async textTtlSecs(name: string): Promise<number> {
     const { records } = await this.#follow('TXT', name, async (owner) => {
       const response = await this.#current().query(owner, 'TXT');
@@ -123,7 +115,7 @@ class DnsResolver implements Resolver {
     return Math.max(0, ...records);
   }
 
-  /** No records means that any CA may issue, so this always needs the whole response. */
+  /** Empty if there is no record or no such name. Any CA may then issue, so this needs the whole response. */
   async caa(name: string): Promise<readonly CaaProperty[]> {
     const { records } = await this.#follow('CAA', name, async (owner) => {
       const response = await this.#current().query(owner, 'CAA');
@@ -132,6 +124,7 @@ class DnsResolver implements Resolver {
     return records;
   }
 
+  /** Fails all lookups in flight. */
   cancel(): void {
     this.#servers.cancel();
   }

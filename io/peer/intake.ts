@@ -5,20 +5,17 @@ import type { IncomingMessage } from 'node:http';
 
 export type BodyError = 'too large' | 'busy' | 'disconnected';
 
-export interface IntakeLimits {
-  /** Bytes of bodies being received or processed, in total and per address. */
-  readonly bytes: number;
-  readonly bytesOfOne: number;
-  /** Requests in flight per address. Even one with an empty body has a cost. */
-  readonly requestsOfOne: number;
-}
-
 const MIB = 1024 * 1024;
-const LIMITS: IntakeLimits = {
+
+const LIMITS = {
+  /** Bytes of bodies being received or processed, in total and per address. */
   bytes: 96 * MIB,
   bytesOfOne: 48 * MIB,
+  /** Requests in flight per address. Even one with an empty body has a cost. */
   requestsOfOne: 2_048,
 };
+
+export type IntakeLimits = Readonly<typeof LIMITS>;
 
 export interface Ticket {
   /** Counts more bytes, or fewer. Returns false if an increase exceeds the limits. */

@@ -2,23 +2,17 @@
 
 import { FAST_BYTES, FAST_TYPE, INTRODUCTION_TYPE, SEALED_TYPE } from './channel/channel.ts';
 
-interface GossipPath {
-  readonly path: string;
-  /** Media type of the request and the response. */
-  readonly type: string;
-  /** Maximum size of the request and the response, independent of ACME's max_body_bytes. */
-  readonly maxBytes: number;
-  /** Covers the whole call, up to the last byte of the response. */
-  readonly timeoutMs: number;
-}
-
-export type GossipPathName = 'sync' | 'fast' | 'identity' | 'settings';
+export type GossipPathName = keyof typeof GOSSIP_PATHS;
 
 export function isPeerPath(path: string): boolean {
   return Object.values(GOSSIP_PATHS).some((each) => each.path === path);
 }
 
-export const GOSSIP_PATHS: Readonly<Record<GossipPathName, GossipPath>> = {
+/**
+ * The media type and the size limit apply to the request and the response, whatever ACME's
+ * max_body_bytes is. The timeout covers the whole call, up to the last byte of the response.
+ */
+export const GOSSIP_PATHS = {
   /** Sealed sync. */
   sync: {
     path: '/admin/gossip/sync',

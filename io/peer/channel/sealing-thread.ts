@@ -17,14 +17,9 @@ const OWN_TASKS: readonly Task[0][] = ['members', 'keys'];
 
 const WORKER = new URL('./sealing-worker.ts', import.meta.url);
 
-interface Waiting {
-  readonly resolve: (value: unknown) => void;
-  readonly reject: (error: Error) => void;
-}
-
 export class SealingThread {
   readonly #worker: Worker;
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: PromiseWithResolvers<unknown>[] = [];
   readonly #closed = new Int32Array(new SharedArrayBuffer(4));
   readonly #ended: Promise<void>;
   #error: string | undefined;
@@ -51,10 +46,10 @@ export class SealingThread {
     if (this.#waiting.length >= MAX_WAITING && !OWN_TASKS.includes(task[0])) {
       return Promise.reject(new ChannelRefusal('busy'));
     }
-    return new Promise((resolve, reject) => {
-      this.#waiting.push({ resolve, reject });
-      this.#worker.postMessage(task);
-    });
+    const result = Promise.withResolvers();
+    this.#waiting.push(result);
+    this.#worker.postMessage(task);
+    return result.promise;
   }
 
   close(): Promise<void> {

@@ -6,13 +6,14 @@ import { createPrimitives } from '../crypto/primitives.ts';
 import { readCertificate } from './certificate.ts';
 import { readCsr } from './csr.ts';
 import { thumbprintOf } from './jwk-thumbprint.ts';
-import { CA_KEY_TYPES, generateCaKey } from './keys.ts';
+import { KEY_TYPES } from './key-type.ts';
+import { generateCaKey } from './keys.ts';
 
 const random = (length: number): Uint8Array => new Uint8Array(length).fill(5);
 
 test('RFC 7638 §3: a key has one thumbprint, in a certificate request and as an account key', () => {
   const { readKey } = createPrimitives({ readCsr, readCertificate });
-  const types = CA_KEY_TYPES.filter((type) => type !== 'rsa:3072' && type !== 'rsa:4096');
+  const types = KEY_TYPES.filter((type) => type !== 'rsa:3072' && type !== 'rsa:4096');
   for (const type of types) {
     const { publicKey } = generateCaKey(type, random);
     const { spki, bits } = publicKey;

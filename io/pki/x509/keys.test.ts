@@ -5,7 +5,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { contextTag, encode, integer, octetString, sequence } from '../der.ts';
 import { fromPem, toPem } from '../pem.ts';
-import { CA_KEY_TYPES, type CaKey, generateCaKey, readCaKey } from './keys.ts';
+import { KEY_TYPES } from './key-type.ts';
+import { type CaKey, generateCaKey, readCaKey } from './keys.ts';
 import { mlDsaKeyOfSeed, mlDsaSpki, readMlDsaKey, writeMlDsaKey } from './ml-dsa-key.ts';
 import { keyAlgorithm } from './public-key.ts';
 import { deriveSecret } from './signer.ts';
@@ -65,7 +66,7 @@ test('ML-DSA seeds and expanded keys of other lengths are refused', () => {
   refuses(mlDsaPem(octetString(new Uint8Array(2559))), /is 2559 bytes, not 2560/);
 });
 
-for (const type of CA_KEY_TYPES.filter((name) => name !== 'rsa:4096' && name !== 'rsa:3072')) {
+for (const type of KEY_TYPES.filter((name) => name !== 'rsa:4096' && name !== 'rsa:3072')) {
   test(`a ${type} key is generated, stored and read back`, () => {
     const key = generateCaKey(type, counting);
     assert.is(key.type, type);

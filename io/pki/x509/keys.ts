@@ -27,8 +27,6 @@ import { attempt, refuse, unwrapOrRefuse } from './refusal.ts';
 import { readSignatureAlgorithm, signatureAlgorithmOf } from './signature-algorithm.ts';
 import { type Signer, type Verifier, verifierOf } from './signer.ts';
 
-/** Values of `key_type` in the configuration. */
-export const CA_KEY_TYPES: typeof KEY_TYPES = KEY_TYPES;
 export type CaKeyType = KeyType;
 
 /** A signer whose private key is in this process. */
@@ -137,12 +135,12 @@ function typeOf(key: KeyObject): CaKeyType {
     rsa: `rsa:${modulusLength}`,
   };
   const name = names[key.asymmetricKeyType ?? ''] ?? String(key.asymmetricKeyType);
-  const type = CA_KEY_TYPES.find((candidate) => candidate === name);
+  const type = KEY_TYPES.find((candidate) => candidate === name);
   return (
     type ??
     refuse({
       problem: `a CA key cannot be of type ${name}`,
-      fix: `use one of ${CA_KEY_TYPES.join(', ')}`,
+      fix: `use one of ${KEY_TYPES.join(', ')}`,
     })
   );
 }

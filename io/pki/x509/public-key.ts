@@ -10,20 +10,14 @@ import type { Reading } from '../../../core/lib/json.ts';
 import { isValidEd25519 } from '../crypto/jwk.ts';
 import { nullValue, sequence, TAG } from '../der.ts';
 import { readBitString, readObjectIdentifier, readSequence, readUnsigned } from '../der-reader.ts';
+import type { KeyType } from './key-type.ts';
 import { findPublishedKey } from './known-keys.ts';
 import { encodedOid, OID, type OidName } from './oids.ts';
 import { attempt, refuse } from './refusal.ts';
 import { rsaWeakness } from './rsa-strength.ts';
 
-export type KeyKind =
-  | 'rsa'
-  | 'ec:P-256'
-  | 'ec:P-384'
-  | 'ec:P-521'
-  | 'ed25519'
-  | 'ml-dsa-44'
-  | 'ml-dsa-65'
-  | 'ml-dsa-87';
+/** A key type without the size of an RSA key. */
+export type KeyKind = 'rsa' | Exclude<KeyType, `rsa:${string}`>;
 
 export interface PublicKey {
   readonly kind: KeyKind;

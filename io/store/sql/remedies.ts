@@ -2,6 +2,7 @@
 // Invariant: messages name the server but never its password.
 
 import { isIP } from 'node:net';
+import type { ConnectionOptions } from 'node:tls';
 import { adviceText } from '../../../core/lib/explanation.ts';
 import { ownValue } from '../../../core/lib/json.ts';
 import { joinLines } from '../../../core/lib/text.ts';
@@ -116,7 +117,7 @@ export function foreignTables(server: DatabaseServer, names: readonly string[]):
 }
 
 /** Node's TLS options for the mode; undefined without TLS. Throws StoreError for a bad file. */
-export function tlsOptions(server: DatabaseServer): TlsSettings | undefined {
+export function tlsOptions(server: DatabaseServer): ConnectionOptions | undefined {
   try {
     return tlsSettings(server);
   } catch (error) {
@@ -131,7 +132,7 @@ export function tlsOptions(server: DatabaseServer): TlsSettings | undefined {
   }
 }
 
-function tlsSettings(server: DatabaseServer): TlsSettings | undefined {
+function tlsSettings(server: DatabaseServer): ConnectionOptions | undefined {
   const { tlsMode, caFile, certFile, keyFile, host } = server;
   if (tlsMode === 'disable' || isSocket(host)) return undefined;
   // As in libpq, naming a CA file turns on verification.
@@ -149,14 +150,4 @@ function tlsSettings(server: DatabaseServer): TlsSettings | undefined {
     ...(certFile !== undefined && { cert: readCertificates(certFile) }),
     ...(keyFile !== undefined && { key: readPrivateKey(keyFile) }),
   };
-}
-
-export interface TlsSettings {
-  readonly rejectUnauthorized: boolean;
-  readonly host: string;
-  readonly servername?: string;
-  readonly checkServerIdentity?: () => undefined;
-  readonly ca?: string;
-  readonly cert?: string;
-  readonly key?: string;
 }
