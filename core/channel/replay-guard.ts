@@ -31,11 +31,7 @@ export class ReplayGuard {
 
   /** Records a message. Fails with `replay` unless its number (from 1) is new for this boot. */
   accept(name: string, bootId: string, number: number): void {
-    let sender = this.#senders.get(name);
-    if (sender === undefined) {
-      sender = { recent: new Map(), retired: new Map() };
-      this.#senders.set(name, sender);
-    }
+    const sender = this.#senders.getOrInsertComputed(name, newSender);
     const { recent, retired } = sender;
     const boot = recent.get(bootId) ?? windowOf(sender, bootId);
     if (!take(boot, number)) refuse('replay', `number ${number}`);
@@ -53,6 +49,8 @@ export class ReplayGuard {
     this.#senders.delete(sender);
   }
 }
+
+const newSender = (): Sender => ({ recent: new Map(), retired: new Map() });
 
 /** A window for a new or retired boot, in which every number up to the highest counts as seen. */
 function windowOf({ recent, retired }: Sender, bootId: string): Boot {

@@ -164,8 +164,7 @@ export class Sessions {
       this.#peers.get(from) ?? refuse('no-fast-key', 'a sealed message must start a session first');
     const [to, toBoot] = [this.#node, this.#local.process];
     for (const key of this.#issued.valid(from, this.#local.now())) {
-      if (!incoming.has(key)) incoming.set(key, { from, boot, to, toBoot, key: key.secret });
-      const session = incoming.get(key)!;
+      const session = incoming.getOrInsert(key, { from, boot, to, toBoot, key: key.secret });
       if (matches(session)) return session;
     }
     return refuse('no-fast-key', 'the key has expired, or the node has restarted');

@@ -3,7 +3,7 @@
 // Invariant: two values have the same text exactly when they have the same content; -0 equals 0.
 // Never here: parsing, or the meaning of the content.
 
-import type { Json } from '../lib/json.ts';
+import type { Json, JsonObject } from '../lib/json.ts';
 
 /** Size limits for JSON from a peer. */
 export interface JsonBounds {
@@ -13,29 +13,24 @@ export interface JsonBounds {
 }
 
 /** Canonical texts that were computed for the digest, cached until the fields are stored. */
-const TEXTS = new WeakMap<object, string>();
+const TEXTS = new WeakMap<JsonObject, string>();
 
 /** The canonical text of a value. */
 export function canonical(json: Json): string {
   if (isOrdered(json)) return JSON.stringify(json);
   if (Array.isArray(json)) return `[${json.map(canonical).join(',')}]`;
-  const object = json as { readonly [member: string]: Json };
+  const object = json as JsonObject;
   const names = Object.keys(object).sort(compareText);
   return `{${names.map((name) => `${JSON.stringify(name)}:${canonical(object[name]!)}`).join(',')}}`;
 }
 
 /** The canonical text of a record's fields, cached for `takeFieldsText`. */
-export function fieldsText(fields: { readonly [field: string]: Json }): string {
-  let text = TEXTS.get(fields);
-  if (text === undefined) {
-    text = canonical(fields);
-    TEXTS.set(fields, text);
-  }
-  return text;
+export function fieldsText(fields: JsonObject): string {
+  return TEXTS.getOrInsertComputed(fields, canonical);
 }
 
 /** The fields as JSON for storage. Uses and evicts the cached canonical text, if any. */
-export function takeFieldsText(fields: { readonly [field: string]: Json }): string {
+export function takeFieldsText(fields: JsonObject): string {
   const text = TEXTS.get(fields);
   if (text === undefined) return JSON.stringify(fields);
   TEXTS.delete(fields);
@@ -50,7 +45,7 @@ export function inOrder<T extends Json>(json: T): T {
 function ordered(json: Json): Json {
   if (typeof json !== 'object' || json === null) return json;
   if (Array.isArray(json)) return json.map(inOrder);
-  const object = json as { readonly [member: string]: Json };
+  const object = json as JsonObject;
   const names = Object.keys(object).sort(compareText);
   return Object.fromEntries(names.map((name) => [name, inOrder(object[name]!)]));
 }
@@ -62,7 +57,7 @@ function isOrdered(json: Json): boolean {
     for (let i = 0; i < json.length; i++) if (!isOrdered(json[i]!)) return false;
     return true;
   }
-  const object = json as { readonly [member: string]: Json };
+  const object = json as JsonObject;
   let previous: string | undefined;
   for (const name in object) {
     if (previous !== undefined && name <= previous) return false;
@@ -86,8 +81,8 @@ export function sameJson(a: Json, b: Json): boolean {
     for (let i = 0; i < a.length; i++) if (!sameJson(a[i]!, b[i]!)) return false;
     return true;
   }
-  const left = a as { readonly [member: string]: Json };
-  const right = b as { readonly [member: string]: Json };
+  const left = a as JsonObject;
+  const right = b as JsonObject;
   const names = Object.keys(left);
   if (names.length !== Object.keys(right).length) return false;
   for (const name of names) {
@@ -118,7 +113,7 @@ export function estimateSize(json: Json): number {
     for (let i = 0; i < json.length; i++) size += 1 + estimateSize(json[i]!);
     return size;
   }
-  const object = json as { readonly [member: string]: Json };
+  const object = json as JsonObject;
   for (const name in object) size += name.length + 2 + estimateSize(object[name]!);
   return size;
 }

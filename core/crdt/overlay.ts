@@ -94,9 +94,7 @@ function differingBaseOrigins(a: Entries, b: Entries): readonly Origin[] {
   const origins: Origin[] = [];
   for (const [origin, seq] of a) if (b.get(origin) !== seq) origins.push(origin);
   for (const origin of b.keys()) if (!a.has(origin)) origins.push(origin);
-  let ofA = DIFFERING_ORIGINS.get(a);
-  if (ofA === undefined) DIFFERING_ORIGINS.set(a, (ofA = new WeakMap()));
-  ofA.set(b, origins);
+  DIFFERING_ORIGINS.getOrInsert(a, new WeakMap()).set(b, origins);
   return origins;
 }
 

@@ -13,9 +13,7 @@ export class FairQueue<T> {
   }
 
   push(owner: string, entry: T): void {
-    const entries = this.#byOwner.get(owner);
-    if (entries === undefined) this.#byOwner.set(owner, [entry]);
-    else entries.push(entry);
+    this.#byOwner.getOrInsert(owner, []).push(entry);
   }
 
   /** Takes the oldest entry of the owner whose turn it is. */

@@ -337,16 +337,14 @@ function countIn(journal: Candidate, id: string): number {
 }
 
 function indexOf(candidate: Candidate): Index {
-  const known = INDEXES.get(candidate);
-  if (known !== undefined) return known;
-  const counts = new Map([[candidate.journal, candidate.count]]);
-  for (const version of candidate.merged) {
-    const [, id, text] = /^(\S+) \S*\/(\d+)$/.exec(version) ?? [];
-    if (id !== undefined) counts.set(id, Math.max(Number(text), counts.get(id) ?? 0));
-  }
-  const index = { merged: new Set(candidate.merged), counts };
-  INDEXES.set(candidate, index);
-  return index;
+  return INDEXES.getOrInsertComputed(candidate, ({ journal, count, merged }) => {
+    const counts = new Map([[journal, count]]);
+    for (const version of merged) {
+      const [, id, text] = /^(\S+) \S*\/(\d+)$/.exec(version) ?? [];
+      if (id !== undefined) counts.set(id, Math.max(Number(text), counts.get(id) ?? 0));
+    }
+    return { merged: new Set(merged), counts };
+  });
 }
 
 function idsOf(versions: readonly Version[]): readonly string[] {

@@ -64,9 +64,7 @@ export class WaitQueue<T extends Task> {
     const limitMonoMs = before?.key === text ? before.untilMonoMs : task.memory.deadlineMonoMs;
     const waiting = { task, key: text, untilMonoMs: Math.min(monoMs, limitMonoMs) };
     this.#latest.set(task, waiting);
-    const others = this.#byKey.get(waiting.key);
-    if (others === undefined) this.#byKey.set(waiting.key, new Set([waiting]));
-    else others.add(waiting);
+    this.#byKey.getOrInsert(text, new Set()).add(waiting);
     if (task.request !== undefined) this.#byRequest.set(task.request, waiting);
     this.#size++;
     this.#nextMonoMs = Math.min(this.#nextMonoMs, waiting.untilMonoMs);

@@ -62,10 +62,7 @@ export function parseHosts(text: string): HostTable {
     const [address, ...names] = line.replace(/#.*/, '').trim().split(/\s+/);
     const canonical = canonicalIp(address!);
     if (canonical === undefined) continue;
-    for (const name of names) {
-      const known = table.get(name.toLowerCase()) ?? new Set();
-      table.set(name.toLowerCase(), known.add(canonical));
-    }
+    for (const name of names) table.getOrInsert(name.toLowerCase(), new Set()).add(canonical);
   }
   return new Map([...table].map(([name, addresses]) => [name, [...addresses]]));
 }

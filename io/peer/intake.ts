@@ -58,7 +58,7 @@ export class Intake {
 
   /** Counts one request until its ticket is released. Undefined if the address has too many. */
   admit(address: string = ''): Ticket | undefined {
-    const load = this.#loadOf(address);
+    const load = this.#loads.getOrInsert(address, { bytes: 0, requests: 0 });
     if (load.requests >= this.#limits.requestsOfOne) return undefined;
     load.requests++;
     let taken = 0;
@@ -80,14 +80,6 @@ export class Intake {
     this.#bytes += bytes;
     const { bytes: max, bytesOfOne } = this.#limits;
     return load.bytes <= bytesOfOne && this.#bytes <= max;
-  }
-
-  #loadOf(address: string): Load {
-    const known = this.#loads.get(address);
-    if (known !== undefined) return known;
-    const load = { bytes: 0, requests: 0 };
-    this.#loads.set(address, load);
-    return load;
   }
 }
 

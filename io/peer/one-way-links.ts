@@ -61,8 +61,11 @@ export class OneWayLinks {
   }
 
   #blocked(url: string, blocked: Blocked, monoMs: number): void {
-    const episode = this.#episodes.get(url) ?? { firstMs: monoMs, lastMs: monoMs, isLogged: false };
-    this.#episodes.set(url, episode);
+    const episode = this.#episodes.getOrInsert(url, {
+      firstMs: monoMs,
+      lastMs: 0,
+      isLogged: false,
+    });
     episode.lastMs = monoMs;
     if (episode.isLogged || monoMs - episode.firstMs < WARN_AFTER_MS) return;
     episode.isLogged = true;

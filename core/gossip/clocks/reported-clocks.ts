@@ -30,12 +30,12 @@ export class ReportedClocks {
   }
 
   noteWallClock(peer: string, clockMs: number, monoMs: number): void {
-    this.#clocksOf(peer).wall = { clockMs, monoMs };
+    this.#peers.getOrInsert(peer, {}).wall = { clockMs, monoMs };
   }
 
   noteExpiryClock(peer: string, clockMs: number, monoMs: number): void {
     this.#startMonoMs ??= monoMs;
-    this.#clocksOf(peer).expiry = { clockMs, monoMs };
+    this.#peers.getOrInsert(peer, {}).expiry = { clockMs, monoMs };
   }
 
   /** A peer's wall clock, if it has reported one since this monotonic time. */
@@ -68,11 +68,6 @@ export class ReportedClocks {
   /** Forgets the wall clocks of nodes that are no longer members. */
   prune(members: ReadonlyMap<string, unknown>): void {
     this.#forget('wall', (peer) => !members.has(peer));
-  }
-
-  #clocksOf(peer: string): Clocks {
-    if (!this.#peers.has(peer)) this.#peers.set(peer, {});
-    return this.#peers.get(peer)!;
   }
 
   #forget(clock: keyof Clocks, isFormer: (peer: string) => boolean): void {

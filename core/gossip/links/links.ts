@@ -37,9 +37,7 @@ export class Links {
 
   /** Like `to`, but stores a new link. */
   ensure(peer: string): Link {
-    const link = this.to(peer);
-    this.#links.set(peer, link);
-    return link;
+    return this.#links.getOrInsertComputed(peer, () => new Link(peer));
   }
 
   /** The peers that have sent something recently. */

@@ -107,8 +107,7 @@ export class MemberTable {
   }
 
   #indexOf(state: MemberState): Map<string, Member> {
-    if (!this.#byState.has(state)) this.#byState.set(state, new Map());
-    return this.#byState.get(state)!;
+    return this.#byState.getOrInsertComputed(state, () => new Map());
   }
 }
 

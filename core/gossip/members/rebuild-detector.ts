@@ -44,7 +44,7 @@ export class RebuildDetector {
 
   /** Notes that a node is alive. Returns true if it was displaced. */
   noteContact(node: string, monoMs: number | undefined): boolean {
-    const evidence = this.#evidenceOf(node);
+    const evidence = this.#evidence.getOrInsert(node, {});
     evidence.last = ++this.#messages;
     evidence.first ??= evidence.last;
     evidence.lastMonoMs = monoMs ?? evidence.lastMonoMs;
@@ -56,13 +56,14 @@ export class RebuildDetector {
    * be. Returns true if that displaces any of them.
    */
   noteResponse(successor: string, url: string, expected: readonly string[]): boolean {
-    this.#evidenceOf(successor).url = url;
-    const { first, lastMonoMs: nowMs = 0 } = this.#evidenceOf(successor);
+    const successorEvidence = this.#evidence.getOrInsert(successor, {});
+    successorEvidence.url = url;
+    const { first, lastMonoMs: nowMs = 0 } = successorEvidence;
     assert(first !== undefined, 'contact with a node must be recorded before its response');
     const displaced = this.#table.inState('displaced');
     const before = displaced.size;
     for (const node of expected) {
-      const evidence = this.#evidenceOf(node);
+      const evidence = this.#evidence.getOrInsert(node, {});
       const { last = 0, lastMonoMs } = evidence;
       const overlaps = last > first && nowMs < (lastMonoMs ?? Infinity) + OVERLAP_MS;
       if (overlaps || displaced.get(node)?.successor === successor) continue;
@@ -80,7 +81,7 @@ export class RebuildDetector {
     const overdue: string[] = [];
     for (const [node, displacement] of this.#table.inState('displaced')) {
       if (displacement.successor !== successor) continue;
-      const evidence = this.#evidenceOf(node);
+      const evidence = this.#evidence.getOrInsert(node, {});
       evidence.silentSinceMonoMs ??= monoMs;
       if (monoMs - evidence.silentSinceMonoMs >= silenceMs) overdue.push(node);
     }
@@ -96,7 +97,7 @@ export class RebuildDetector {
 
   /** A node has announced a new URL, so it may no longer be where it was displaced. */
   noteNewUrl(node: string): void {
-    this.#evidenceOf(node).url = undefined;
+    this.#evidence.getOrInsert(node, {}).url = undefined;
     this.#table.step(node, { kind: 'resume' });
   }
 
@@ -106,10 +107,5 @@ export class RebuildDetector {
     for (const [other, { successor }] of this.#table.inState('displaced')) {
       if (successor === node) this.#table.step(other, { kind: 'resume' });
     }
-  }
-
-  #evidenceOf(node: string): Evidence {
-    if (!this.#evidence.has(node)) this.#evidence.set(node, {});
-    return this.#evidence.get(node)!;
   }
 }

@@ -98,7 +98,7 @@ export class Sightings {
 
   #note(node: string, process: string, hasYielded: boolean): Entry {
     const monoMs = this.#monoMs();
-    const entries = this.#nodes.get(node) ?? new Map<string, Entry>();
+    const entries = this.#nodes.getOrInsertComputed(node, () => new Map());
     let entry = entries.get(process);
     // If we missed the calls of the copy that has yielded, we may have missed the other's too.
     const hasGap = hasYielded && monoMs - (entry?.lastMonoMs ?? monoMs) >= RECENT_MS;
@@ -106,7 +106,6 @@ export class Sightings {
       entry = { firstMonoMs: monoMs, lastMonoMs: monoMs, hasYielded };
     entry.lastMonoMs = monoMs;
     putLatest(entries, process, entry, MAX_PROCESSES);
-    this.#nodes.set(node, entries);
     return entry;
   }
 }

@@ -58,12 +58,9 @@ type Diff = readonly Difference[];
 
 /** The name of a vector: 128 bits of SHA-256 over its wire form, in base64url. */
 export function vectorName(vector: VersionVector, sha256: Sha256): string {
-  let name = NAMES.get(vector);
-  if (name === undefined) {
-    name = toBase64Url(sha256(JSON.stringify(vectorToJson(vector))).subarray(0, NAME_BYTES));
-    NAMES.set(vector, name);
-  }
-  return name;
+  return NAMES.getOrInsertComputed(vector, () =>
+    toBase64Url(sha256(JSON.stringify(vectorToJson(vector))).subarray(0, NAME_BYTES)),
+  );
 }
 
 /** For observers in the same process, such as checkers: the vector behind a codec's output. */
@@ -260,12 +257,8 @@ export class VectorCodecs {
 }
 
 function butOf(vector: VersionVector, base: VersionVector, max: number): Diff | undefined {
-  let diffs = DIFFS.get(vector);
-  if (diffs === undefined) DIFFS.set(vector, (diffs = new WeakMap()));
-  if (diffs.has(base)) return diffs.get(base);
-  const but = differences(vector, base, max);
-  diffs.set(base, but);
-  return but;
+  const diffs = DIFFS.getOrInsertComputed(vector, () => new WeakMap());
+  return diffs.getOrInsertComputed(base, () => differences(vector, base, max));
 }
 
 /** Applies a diff. A repeated message yields the same object, which makes comparisons cheap. */

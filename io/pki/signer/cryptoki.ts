@@ -171,10 +171,10 @@ export class Session {
   sign(key: bigint, mechanism: number, input: Uint8Array): Buffer {
     const signature = Buffer.alloc(MAX_SIGNATURE_BYTES);
     const length = words(MAX_SIGNATURE_BYTES);
-    if (!this.#needsLogin.has(key))
-      this.#needsLogin.set(key, Boolean(this.read(key, CKA.alwaysAuthenticate)[0]));
+    const isAlways = () => Boolean(this.read(key, CKA.alwaysAuthenticate)[0]);
+    const needsLogin = this.#needsLogin.getOrInsertComputed(key, isAlways);
     this.#c.SignInit(this.#handle, words(mechanism, 0, 0), key);
-    if (this.#needsLogin.get(key)) this.#logIn(CKU.contextSpecific);
+    if (needsLogin) this.#logIn(CKU.contextSpecific);
     this.#c.Sign(this.#handle, input, input.length, signature, length);
     return signature.subarray(0, Number(wordAt(length)));
   }

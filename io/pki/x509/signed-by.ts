@@ -24,8 +24,7 @@ export function isSignedBy(lower: Certificate, upper: Certificate): boolean {
 /** Ignores the names, because the holder of a stolen key can write any issuer name. */
 export function isSignedWithKeyOf(lower: AnyCertificate, upper: AnyCertificate): boolean {
   if ('der' in lower && 'der' in upper) {
-    const key = ISSUER_KEYS.get(upper) ?? readPublicKey(upper.spki);
-    ISSUER_KEYS.set(upper, key);
+    const key = ISSUER_KEYS.getOrInsertComputed(upper, ({ spki }) => readPublicKey(spki));
     const algorithm = unlessMalformed(() => readSignatureAlgorithm(lower.signatureAlgorithm, 'it'));
     if (key.ok && algorithm)
       return verifySignature(algorithm, key.value, lower.tbs, lower.signature);

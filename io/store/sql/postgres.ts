@@ -198,7 +198,7 @@ class PostgresSession implements Session {
 
   async #query(text: string, values: readonly unknown[] = []): Promise<unknown[][]> {
     try {
-      const name = statementName(text);
+      const name = names.getOrInsert(text, `akamu${names.size + 1}`);
       const query = { name, text, values: [...values], rowMode: 'array' };
       return ((await this.#client.query(query)) as unknown as { rows: unknown[][] }).rows;
     } catch (error) {
@@ -209,15 +209,6 @@ class PostgresSession implements Session {
 
 /** Prepared statement names, one per shape of selection or commit. */
 const names = new Map<string, string>();
-
-function statementName(text: string): string {
-  let name = names.get(text);
-  if (name === undefined) {
-    name = `akamu${names.size + 1}`;
-    names.set(text, name);
-  }
-  return name;
-}
 
 /** Rows turned into columns, as `unnest` takes them. */
 function columnsOf(rows: readonly (Row | TermRow)[], count: number): unknown[][] {

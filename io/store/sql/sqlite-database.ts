@@ -176,12 +176,7 @@ export class SqliteDatabase {
   }
 
   #statement(sql: string): SqliteStatement {
-    let statement = this.#statements.get(sql);
-    if (statement === undefined) {
-      statement = this.#opened.database.prepare(sql);
-      this.#statements.set(sql, statement);
-    }
-    return statement;
+    return this.#statements.getOrInsertComputed(sql, () => this.#opened.database.prepare(sql));
   }
 
   #requireHealthy(): void {

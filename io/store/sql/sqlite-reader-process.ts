@@ -26,8 +26,7 @@ function main(file: string): void {
     let answer: Answer;
     try {
       database ??= open(file);
-      const statement = statements.get(sql) ?? database.prepare(sql);
-      statements.set(sql, statement);
+      const statement = statements.getOrInsertComputed(sql, () => database!.prepare(sql));
       answer = { rows: statement.all(...values) as Cell[][] };
     } catch (error) {
       answer = { error: (error as Error).message };
