@@ -4,6 +4,7 @@
 
 import { readFileSync } from 'node:fs';
 import { toHex } from '../core/lib/bytes.ts';
+import { orUndefined } from '../core/lib/errors.ts';
 import { bytesToIp, ipToBytes } from '../core/lib/names/ip-address.ts';
 
 const IFA_F_TEMPORARY = 0x01;
@@ -29,11 +30,7 @@ function parseRow(line: string) {
   return { hex, device, isTemporary: (Number.parseInt(flags, 16) & IFA_F_TEMPORARY) !== 0 };
 }
 
+/** Empty if this is not Linux, or has no IPv6. */
 function readAddressTable(): string {
-  try {
-    return readFileSync('/proc/net/if_inet6', 'utf8');
-  } catch {
-    // Not Linux, or no IPv6.
-    return '';
-  }
+  return orUndefined(() => readFileSync('/proc/net/if_inet6', 'utf8')) ?? '';
 }

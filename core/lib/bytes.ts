@@ -1,6 +1,8 @@
 // UTF-8, base64, base64url and hexadecimal (RFC 4648).
 // Invariant: decoders are strict, and reject malformed input instead of repairing it.
 
+import { orUndefined } from './errors.ts';
+
 /** Node.js and browsers have these. They are pure, but not part of ECMAScript. */
 declare const TextEncoder: new () => { encode(text: string): Uint8Array };
 declare const TextDecoder: new (
@@ -48,7 +50,7 @@ export function toBase64(bytes: Uint8Array): string {
 
 /** Decodes padded base64; undefined if it is malformed. */
 export function fromBase64(text: string): Uint8Array | undefined {
-  const bytes = attempt(() => Uint8Array.fromBase64(text));
+  const bytes = orUndefined(() => Uint8Array.fromBase64(text));
   return bytes?.toBase64() === text ? bytes : undefined;
 }
 
@@ -59,7 +61,7 @@ export function toHex(bytes: Uint8Array): string {
 
 /** Decodes hexadecimal in either case; undefined if it is malformed. */
 export function fromHex(text: string): Uint8Array | undefined {
-  return attempt(() => Uint8Array.fromHex(text));
+  return orUndefined(() => Uint8Array.fromHex(text));
 }
 
 /** Encodes a string as UTF-8. Lone surrogates become U+FFFD. */
@@ -69,7 +71,7 @@ export function toUtf8(text: string): Uint8Array {
 
 /** Decodes UTF-8; undefined if it is malformed (RFC 3629 §3). */
 export function fromUtf8(bytes: Uint8Array): string | undefined {
-  return attempt(() => DECODER.decode(bytes));
+  return orUndefined(() => DECODER.decode(bytes));
 }
 
 export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
@@ -93,14 +95,6 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 /** Reads a big-endian 32-bit unsigned integer. */
 export function wordAt(bytes: Uint8Array, at: number): number {
   return bytes[at]! * 2 ** 24 + ((bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!);
-}
-
-function attempt<T>(decode: () => T): T | undefined {
-  try {
-    return decode();
-  } catch {
-    return undefined;
-  }
 }
 
 /** The decoded length of unpadded base64. */

@@ -1,5 +1,14 @@
 // Text and codes of caught values, which need not be errors.
 
+/** Undefined if `action` throws anything. For library calls that reject bad input by throwing. */
+export function orUndefined<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
+}
+
 export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

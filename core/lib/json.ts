@@ -3,6 +3,7 @@
 // Invariant: every database and peer can store the result unchanged. It has no duplicate names,
 // infinite numbers, NULs or lone surrogates, and stays within the depth limit.
 
+import { orUndefined } from './errors.ts';
 import type { Explanation } from './explanation.ts';
 
 /** A parsed value, or the error message for the client. */
@@ -50,11 +51,7 @@ export function readJson(text: string, maxDepth: number): Reading<Json> {
 
 /** `JSON.parse`, but undefined for invalid text. Use `readJson` for input that will be stored. */
 export function parseJson(text: string): Json | undefined {
-  try {
-    return JSON.parse(text) as Json;
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => JSON.parse(text));
 }
 
 /** Looks up a key that may come from outside: `table[key]` would also find "constructor". */

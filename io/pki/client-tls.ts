@@ -8,6 +8,7 @@ import {
   rootCertificates,
   type SecureContext,
 } from 'node:tls';
+import { orUndefined } from '../../core/lib/errors.ts';
 import { systemRoots } from './system-roots.ts';
 
 /** The trusted CAs and the client certificate for one connection. */
@@ -34,14 +35,6 @@ export function trustingContext(
  */
 export function hostTrust(): readonly string[] {
   const extraFile = process.env['NODE_EXTRA_CA_CERTS'];
-  const extra = extraFile ? orEmpty(() => readFileSync(extraFile, 'utf8')) : '';
-  return [orEmpty(systemRoots), rootCertificates.join('\n'), extra];
-}
-
-function orEmpty(read: () => string): string {
-  try {
-    return read();
-  } catch {
-    return '';
-  }
+  const extra = extraFile && orUndefined(() => readFileSync(extraFile, 'utf8'));
+  return [orUndefined(systemRoots) ?? '', rootCertificates.join('\n'), extra ?? ''];
 }

@@ -3,6 +3,7 @@
 // Invariant: an unknown parameter is rejected, never ignored, because it may have been meant to
 // require TLS. Without a mode, a server on another host is verified, with its name.
 
+import { orUndefined } from '../../core/lib/errors.ts';
 import { canonicalIp, mappedIpv4 } from '../../core/lib/names/ip-address.ts';
 
 export type TlsMode = 'disable' | 'prefer' | 'require' | 'verify-ca' | 'verify-full';
@@ -206,11 +207,7 @@ function searchOf({ search }: URL): (string | undefined)[][] {
 
 /** Undefined when the percent-encoding is broken. */
 function decode(text: string): string | undefined {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => decodeURIComponent(text));
 }
 
 function urlError(why: string, fix: string): UrlError {

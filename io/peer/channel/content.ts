@@ -12,6 +12,7 @@ import { hash } from 'node:crypto';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { refuse } from '../../../core/channel/refusal.ts';
 import { fromUtf8, wordAt } from '../../../core/lib/bytes.ts';
+import { orUndefined } from '../../../core/lib/errors.ts';
 import { isJsonObject, type Json, type JsonObject, parseJson } from '../../../core/lib/json.ts';
 
 export type JsonText = string;
@@ -126,11 +127,7 @@ function compress(text: Uint8Array, quality: number): Uint8Array {
 function inflate(form: number, body: Uint8Array, bytes: number): Uint8Array | undefined {
   if (form === PLAIN) return body;
   if (form !== BROTLI || bytes === 0) return undefined;
-  try {
-    return brotliDecompressSync(body, { maxOutputLength: bytes });
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => brotliDecompressSync(body, { maxOutputLength: bytes }));
 }
 
 /** Whether arrays and objects nest no deeper than MAX_DEPTH. Skips over strings. */

@@ -9,6 +9,7 @@ import {
   toBase64Url,
   toUtf8,
 } from '../../../core/lib/bytes.ts';
+import { parseJson } from '../../../core/lib/json.ts';
 import { mlKem768 } from '../../pki/crypto/ml-kem.ts';
 import { seal, unsealAny } from '../../pki/crypto/sealing.ts';
 import { ClusterSecret } from './cluster-secret.ts';
@@ -36,11 +37,7 @@ export function openShare(
     return mlKem768.decapsulate(bytes.slice(0, ciphertextBytes), mlKem768.keygen(seed).secretKey);
   });
   const content = unsealAny(keys, contextOf(descriptor.node), bytes.subarray(ciphertextBytes));
-  try {
-    return content && ClusterSecret.decode(JSON.parse(fromUtf8(content) ?? ''));
-  } catch {
-    return undefined;
-  }
+  return content && ClusterSecret.decode(parseJson(fromUtf8(content) ?? ''));
 }
 
 function contextOf(node: string): string {

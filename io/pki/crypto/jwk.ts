@@ -5,6 +5,7 @@
 // Never here: whether an elliptic curve point is on its curve (OpenSSL checks that on import).
 
 import { concatBytes, fromBase64Url } from '../../../core/lib/bytes.ts';
+import { orUndefined } from '../../../core/lib/errors.ts';
 import { bad, isJsonObject, type Reading } from '../../../core/lib/json.ts';
 import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
 import { bitString, integer, nullValue, objectIdentifier, sequence } from '../der.ts';
@@ -140,11 +141,7 @@ function readAkp(jwk: Jwk): Reading<KeyMaterial> {
 /** Whether this is a canonically encoded curve point that does not have small order. */
 export function isValidEd25519(bytes: Uint8Array): boolean {
   const { ed25519 } = noble('curves/ed25519');
-  try {
-    return !ed25519.Point.fromBytes(bytes, false).isSmallOrder();
-  } catch {
-    return false;
-  }
+  return orUndefined(() => ed25519.Point.fromBytes(bytes, false).isSmallOrder()) === false;
 }
 
 /** A Base64urlUInt (RFC 7518 §2): big-endian in the fewest bytes. */

@@ -4,6 +4,7 @@
 // time. Never here: ML-DSA keys (ml-dsa.ts), private keys.
 
 import { createPublicKey, type KeyObject } from 'node:crypto';
+import { orUndefined } from '../../../core/lib/errors.ts';
 import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
 
 /** The capacity, at about 2 KiB per key. Two generations of half this size approximate LRU. */
@@ -48,9 +49,5 @@ function keyText({ kty, crv, x, y, n, e }: Jwk): string {
 }
 
 function importKey(jwk: Jwk): KeyObject | undefined {
-  try {
-    return createPublicKey({ key: { ...jwk }, format: 'jwk' });
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => createPublicKey({ key: { ...jwk }, format: 'jwk' }));
 }

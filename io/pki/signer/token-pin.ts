@@ -7,6 +7,7 @@ import { hash } from 'node:crypto';
 import { lstatSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
+import { orUndefined } from '../../../core/lib/errors.ts';
 import type { Explanation } from '../../../core/lib/explanation.ts';
 import { syncName } from '../../files/sync.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
@@ -70,22 +71,14 @@ export function readPin(uri: TokenUri): Pin | undefined {
 function modificationTime(file: string): number | undefined {
   const credentials = process.env['CREDENTIALS_DIRECTORY'] || '/run/credentials';
   if (file.startsWith(`${credentials}/`)) return undefined;
-  try {
-    const stats = statSync(file);
-    return stats.isFile() ? stats.mtimeMs : undefined;
-  } catch {
-    return undefined;
-  }
+  const stats = orUndefined(() => statSync(file));
+  return stats?.isFile() ? stats.mtimeMs : undefined;
 }
 
 /** Ignores the files of unrelated users, who could otherwise keep the server from starting. */
 function readMarker(file: string): Rejection | undefined {
-  try {
-    const trusted = [0, process.geteuid?.(), statSync(dirname(file)).uid];
-    if (!trusted.includes(lstatSync(file).uid)) return undefined;
-  } catch {
-    return undefined;
-  }
+  const trusted = () => [0, process.geteuid?.(), statSync(dirname(file)).uid];
+  if (!orUndefined(() => trusted().includes(lstatSync(file).uid))) return undefined;
   try {
     const { modifiedMs, reason } = JSON.parse(readFileSync(file, 'utf8'));
     return { modifiedMs, reason };

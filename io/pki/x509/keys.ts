@@ -10,6 +10,7 @@ import {
   type KeyObject,
   sign,
 } from 'node:crypto';
+import { orUndefined } from '../../../core/lib/errors.ts';
 import type { Reading } from '../../../core/lib/json.ts';
 import { signMlDsa } from '../crypto/ml-dsa.ts';
 import { fromPem, type PemBlock, toPem } from '../pem.ts';
@@ -62,11 +63,7 @@ export function readCaKey(pem: string): Reading<CaKey> {
 
 /** The public key of an unencrypted key in PEM, even if Akamu cannot sign with its type. */
 export function spkiOfPrivateKey(pem: string): Uint8Array | undefined {
-  try {
-    return createPublicKey(pem).export({ type: 'spki', format: 'der' });
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => createPublicKey(pem).export({ type: 'spki', format: 'der' }));
 }
 
 export function isInMemory(key: Signer): key is CaKey {
@@ -116,11 +113,8 @@ function caKey(
 }
 
 function importPrivateKey(block: PemBlock): KeyObject {
-  try {
-    return createPrivateKey(toPem(block.label, block.der));
-  } catch {
-    return refuse(`its PEM block "${block.label}" does not contain a valid private key`);
-  }
+  const key = orUndefined(() => createPrivateKey(toPem(block.label, block.der)));
+  return key ?? refuse(`its PEM block "${block.label}" does not contain a valid private key`);
 }
 
 function typeOf(key: KeyObject): CaKeyType {

@@ -4,7 +4,8 @@
 // and neither weak nor published.
 
 import { createPublicKey, hash, type KeyObject } from 'node:crypto';
-import { toHex } from '../../../core/lib/bytes.ts';
+import { toBase64Url, toHex } from '../../../core/lib/bytes.ts';
+import { orUndefined } from '../../../core/lib/errors.ts';
 import type { Explanation } from '../../../core/lib/explanation.ts';
 import type { Reading } from '../../../core/lib/json.ts';
 import { isValidEd25519 } from '../crypto/jwk.ts';
@@ -85,12 +86,7 @@ function parsePublicKey(spki: Uint8Array): PublicKey {
   if (row === undefined) refuse(whyUnsupported(algorithmDer));
   const spkiHash = hash('sha256', spki, 'base64url');
   const source = findPublishedKey(spkiHash);
-  if (source !== undefined) {
-    refuse({
-      problem: `this key's private key is published in ${source}`,
-      fix: 'generate a new key',
-    });
-  }
+  if (source !== undefined) refuseKey(`this key's private key is published in ${source}`);
   return { kind: row.kind, spki, spkiHash, bits, keyObject: checkedKey(row, spki, bits) };
 }
 
@@ -133,11 +129,9 @@ function checkedKey(row: KindRow, spki: Uint8Array, bits: Uint8Array): KeyObject
   }
   if (row.kind !== 'ed25519') return undefined;
   if (!isValidEd25519(bits)) {
-    refuse({
-      problem:
-        'the Ed25519 key is not a usable point (off the curve, not canonical, or of small order)',
-      fix: 'generate a new key',
-    });
+    refuseKey(
+      'the Ed25519 key is not a usable point (off the curve, not canonical, or of small order)',
+    );
   }
   return importSpki(spki);
 }
@@ -151,17 +145,11 @@ function checkedEcKey(row: KindRow, bits: Uint8Array): KeyObject {
     });
   }
   const middle = (row.length + 1) / 2;
-  const coordinate = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url');
-  const x = coordinate(bits.subarray(1, middle));
-  const y = coordinate(bits.subarray(middle));
-  try {
-    return createPublicKey({ key: { kty: 'EC', crv: row.kind.slice(3), x, y }, format: 'jwk' });
-  } catch {
-    return refuse({
-      problem: `the ${row.kind} key is not a point on the curve`,
-      fix: 'generate a new key',
-    });
-  }
+  const x = toBase64Url(bits.subarray(1, middle));
+  const y = toBase64Url(bits.subarray(middle));
+  const key = { kty: 'EC', crv: row.kind.slice(3), x, y };
+  const imported = orUndefined(() => createPublicKey({ key, format: 'jwk' }));
+  return imported ?? refuseKey(`the ${row.kind} key is not a point on the curve`);
 }
 
 function checkedRsaKey(spki: Uint8Array, bits: Uint8Array): KeyObject {
@@ -181,18 +169,18 @@ function checkedRsaKey(spki: Uint8Array, bits: Uint8Array): KeyObject {
     });
   }
   const weakness = rsaWeakness(BigInt(`0x${toHex(modulus)}`));
-  if (weakness !== undefined)
-    refuse({ problem: `the RSA key is weak: it ${weakness}`, fix: 'generate a new key' });
+  if (weakness !== undefined) refuseKey(`the RSA key is weak: it ${weakness}`);
   return importSpki(spki);
 }
 
 /** The key is already validated, but an OpenSSL error still must not crash the node. */
 function importSpki(spki: Uint8Array): KeyObject {
-  try {
-    return createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' });
-  } catch {
-    return refuse({ problem: 'the key cannot be used', fix: 'generate a new key' });
-  }
+  const input = { key: Buffer.from(spki), format: 'der', type: 'spki' } as const;
+  return orUndefined(() => createPublicKey(input)) ?? refuseKey('the key cannot be used');
+}
+
+function refuseKey(problem: string): never {
+  return refuse({ problem, fix: 'generate a new key' });
 }
 
 function algorithm(name: OidName, ...parameters: readonly Uint8Array[]): Uint8Array {
