@@ -2,8 +2,9 @@
 // Invariant: lookups reflect the current file. Every lookup checks whether the file has changed,
 // and rereads it if so.
 
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { readSync, statSync } from 'node:fs';
 import { canonicalIp } from '../../core/lib/names/ip-address.ts';
+import { openFile } from '../files/open-file.ts';
 
 export const HOSTS_FILE: string =
   process.platform === 'win32'
@@ -68,11 +69,7 @@ export function parseHosts(text: string): HostTable {
 }
 
 function readPrefix(path: string, maxBytes: number): string {
-  const file = openSync(path, 'r');
-  try {
-    const buffer = Buffer.alloc(Math.min(maxBytes, statSync(path).size));
-    return buffer.toString('utf8', 0, readSync(file, buffer, 0, buffer.length, 0));
-  } finally {
-    closeSync(file);
-  }
+  using file = openFile(path, 'r');
+  const buffer = Buffer.alloc(Math.min(maxBytes, statSync(path).size));
+  return buffer.toString('utf8', 0, readSync(file.fd, buffer, 0, buffer.length, 0));
 }

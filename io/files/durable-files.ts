@@ -4,11 +4,9 @@
 // (replace.ts).
 
 import {
-  closeSync,
   existsSync,
   fsyncSync,
   mkdirSync,
-  openSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -18,6 +16,7 @@ import { dirname } from 'node:path';
 import { errorCode } from '../../core/lib/errors.ts';
 import { explainError, withContext } from '../../core/lib/explanation.ts';
 import { OperatorError } from '../operator-error.ts';
+import { openFile } from './open-file.ts';
 import { syncDirectory } from './sync.ts';
 import { creating } from './unwritable-directory.ts';
 
@@ -51,21 +50,19 @@ export function readIfPresent(path: string): string | undefined {
  * acts as a lock between processes.
  */
 export function writePending(file: NewFile): void {
-  const handle = creating(file.path, () => {
+  using pending = creating(file.path, () => {
     mkdirSync(dirname(file.path), { recursive: true });
-    return openSync(pendingPath(file.path), 'wx', file.mode);
+    return openFile(pendingPath(file.path), 'wx', file.mode);
   });
   try {
-    writeFileSync(handle, file.content, 'latin1');
-    fsyncSync(handle);
+    writeFileSync(pending.fd, file.content, 'latin1');
+    fsyncSync(pending.fd);
   } catch (error) {
     // We created it, and a partial file left by a full disk would block the next start.
     dropPending(file.path);
     throw new OperatorError(withContext(`cannot write ${file.path}`, explainError(error)), {
       cause: error,
     });
-  } finally {
-    closeSync(handle);
   }
 }
 

@@ -3,7 +3,6 @@
 // directory keeps its owner and mode.
 
 import {
-  closeSync,
   constants,
   existsSync,
   fchmodSync,
@@ -11,12 +10,12 @@ import {
   fstatSync,
   fsyncSync,
   mkdirSync,
-  openSync,
   statSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { dropPending, type NewFile, pendingPath, settle, writePending } from './durable-files.ts';
 import { followLinks } from './links.ts';
+import { openFile } from './open-file.ts';
 import { syncName } from './sync.ts';
 import { creating } from './unwritable-directory.ts';
 
@@ -73,14 +72,10 @@ function setPermissions(path: string, former: Permissions | undefined): void {
   const directory = statSync(dirname(path));
   const owner = directory.uid === 0 || directory.uid === former?.uid ? former : directory;
   // The directory's owner could have put a link in its place.
-  const handle = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW);
-  try {
-    // Only a directory keeps its sticky and setgid bits.
-    const mask = fstatSync(handle).isDirectory() ? 0o3777 : 0o777;
-    if (owner !== undefined && process.getuid?.() === 0) fchownSync(handle, owner.uid, owner.gid);
-    if (former !== undefined) fchmodSync(handle, former.mode & mask);
-    fsyncSync(handle);
-  } finally {
-    closeSync(handle);
-  }
+  using file = openFile(path, constants.O_RDONLY | constants.O_NOFOLLOW);
+  // Only a directory keeps its sticky and setgid bits.
+  const mask = fstatSync(file.fd).isDirectory() ? 0o3777 : 0o777;
+  if (owner !== undefined && process.getuid?.() === 0) fchownSync(file.fd, owner.uid, owner.gid);
+  if (former !== undefined) fchmodSync(file.fd, former.mode & mask);
+  fsyncSync(file.fd);
 }

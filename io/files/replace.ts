@@ -6,14 +6,12 @@ import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import {
   accessSync,
-  closeSync,
   constants,
   fchmodSync,
   fchownSync,
   fstatSync,
   fsyncSync,
   lstatSync,
-  openSync,
   renameSync,
   rmSync,
   writeFileSync,
@@ -23,6 +21,7 @@ import { equalBytes } from '../../core/lib/bytes.ts';
 import { errorCode } from '../../core/lib/errors.ts';
 import { readIfPresent } from './durable-files.ts';
 import { followLinks, requireNotPlanted } from './links.ts';
+import { type OpenFile, openFile } from './open-file.ts';
 import { decodeText, FileError, readFileBytes, readOpenFile } from './operator-file.ts';
 import { isPublic } from './ownership.ts';
 import { syncDirectory } from './sync.ts';
@@ -90,29 +89,24 @@ export function requireRenamable(path: string, target: string): void {
  * Throws FileError if it would give any user more access than the file that it replaces.
  */
 export function inheritPermissions(temporary: string, path: string): void {
-  const old = openExisting(path, path);
+  using old = openExisting(path, path);
   if (old === undefined) return;
-  let handle: number | undefined;
+  using next = openFile(temporary, constants.O_RDWR | constants.O_NOFOLLOW);
+  const before = fstatSync(old.fd);
+  const file = { path, becomesPrivate: isPublic(before), mayTakeOver: true };
+  const mode = copyAttributes(old.fd, next.fd, path, file);
+  // A different group gets only the access that everyone had.
+  const group = fstatSync(next.fd).gid === before.gid ? before.mode : before.mode << 3;
+  const allowed = 0o700 | (group & 0o070) | (before.mode & 0o007);
   try {
-    handle = openSync(temporary, constants.O_RDWR | constants.O_NOFOLLOW);
-    const before = fstatSync(old);
-    const file = { path, becomesPrivate: isPublic(before), mayTakeOver: true };
-    const mode = copyAttributes(old, handle, path, file);
-    // A different group gets only the access that everyone had.
-    const group = fstatSync(handle).gid === before.gid ? before.mode : before.mode << 3;
-    const allowed = 0o700 | (group & 0o070) | (before.mode & 0o007);
-    try {
-      setMode(handle, mode & allowed);
-    } catch (error) {
-      if (!FIXED_MODE_ERRORS.includes(errorCode(error) ?? '')) throw error;
-    }
-    if ((fstatSync(handle).mode & 0o777 & ~allowed) === 0) return;
-    const problem =
-      'would be open to more users than before, because its file system has fixed modes';
-    throw new FileError(path, problem, 'mount it with a stricter mode, or choose another path');
-  } finally {
-    for (const each of [old, handle]) if (each !== undefined) closeSync(each);
+    setMode(next.fd, mode & allowed);
+  } catch (error) {
+    if (!FIXED_MODE_ERRORS.includes(errorCode(error) ?? '')) throw error;
   }
+  if ((fstatSync(next.fd).mode & 0o777 & ~allowed) === 0) return;
+  const problem =
+    'would be open to more users than before, because its file system has fixed modes';
+  throw new FileError(path, problem, 'mount it with a stricter mode, or choose another path');
 }
 
 function stage(file: Replacement): Staged {
@@ -120,21 +114,18 @@ function stage(file: Replacement): Staged {
   const target = followLinks(path);
   // NAME.new could be the operator's draft. Servers that load a whole directory skip hidden files.
   const temporary = join(dirname(target), `.akamu-${randomUUID()}`);
-  const old = openExisting(path, copyOf ?? target);
-  let handle: number | undefined;
+  using old = openExisting(path, copyOf ?? target);
+  using next = openFile(temporary, 'wx', old === undefined && !becomesPrivate ? 0o644 : 0o600);
   try {
-    handle = openSync(temporary, 'wx', old === undefined && !becomesPrivate ? 0o644 : 0o600);
-    if (old !== undefined) setMode(handle, copyAttributes(old, handle, copyOf ?? target, file));
-    const before = old === undefined || copyOf !== undefined ? undefined : readOpenFile(path, old);
+    if (old) setMode(next.fd, copyAttributes(old.fd, next.fd, copyOf ?? target, file));
+    const before = old && copyOf === undefined ? readOpenFile(path, old.fd) : undefined;
     const isCrlf = typeof content === 'string' && before !== undefined && isCrlfText(before);
-    writeFileSync(handle, isCrlf ? content.replace(/\r?\n/g, '\r\n') : content);
-    fsyncSync(handle);
+    writeFileSync(next.fd, isCrlf ? content.replace(/\r?\n/g, '\r\n') : content);
+    fsyncSync(next.fd);
     return { ...file, target, temporary, before };
   } catch (error) {
-    if (handle !== undefined) rmSync(temporary);
+    rmSync(temporary);
     throw error;
-  } finally {
-    for (const each of [old, handle]) if (each !== undefined) closeSync(each);
   }
 }
 
@@ -143,12 +134,12 @@ function isCrlfText(bytes: Uint8Array): boolean {
   return text.includes('\r\n') && !/(?<!\r)\n|\uFFFD/.test(text);
 }
 
-function openExisting(path: string, target: string): number | undefined {
+function openExisting(path: string, target: string): OpenFile | undefined {
   const stats = lstatSync(target, { throwIfNoEntry: false });
   if (stats === undefined) return undefined;
   if (!stats.isFile()) throw new FileError(path, 'is not a regular file', 'specify a file name');
   // The directory's owner could have put a link or a pipe in its place.
-  return openSync(target, constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  return openFile(target, constants.O_NOFOLLOW | constants.O_NONBLOCK);
 }
 
 /** Copies the owner and the ACL, and returns the mode that goes with them. */

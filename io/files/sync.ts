@@ -1,9 +1,10 @@
 // Flushes files and directories to disk, so that they survive a power cut.
 
 import { hash } from 'node:crypto';
-import { closeSync, fsyncSync, openSync, realpathSync, statSync } from 'node:fs';
+import { fsyncSync, realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorCode } from '../../core/lib/errors.ts';
+import { openFile } from './open-file.ts';
 import { FileError } from './operator-file.ts';
 
 /** Makes the renames in a directory durable, and the directory itself, which may be new. */
@@ -46,12 +47,8 @@ export function syncSecret(path: string, content: string): void {
 
 /** Syncs the content, owner and mode, but not the name. */
 export function syncInode(path: string): void {
-  const handle = openSync(path, 'r');
-  try {
-    fsyncSync(handle);
-  } finally {
-    closeSync(handle);
-  }
+  using file = openFile(path, 'r');
+  fsyncSync(file.fd);
 }
 
 /** Syncs the name, unless its directory cannot be synced. Throws FileError if the disk fails. */

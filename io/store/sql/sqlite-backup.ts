@@ -9,6 +9,7 @@ import { closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync
 import { dirname, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { errorMessage } from '../../../core/lib/errors.ts';
+import { openFile } from '../../files/open-file.ts';
 import { inheritPermissions } from '../../files/replace.ts';
 import { syncDirectory, syncInode } from '../../files/sync.ts';
 import { OperatorError } from '../../operator-error.ts';
@@ -53,27 +54,23 @@ export async function writeBackup(
 ): Promise<void> {
   const unfinished = `${file}.unfinished`;
   const leftovers = ['', '-wal', '-shm', '-journal', '.lock'].map((end) => `${unfinished}${end}`);
-  const mask = process.umask(0o077);
-  try {
-    const release = claim(file, `${unfinished}-claim`);
-    try {
-      for (const leftover of leftovers) rmSync(leftover, { force: true });
-      const createdMs = Date.now();
-      await fill(unfinished);
-      withConnection(unfinished, (database) => finish(database, sealed, createdMs));
-      await appendChecksum(unfinished);
-      await peekBackup(unfinished, check);
-      inheritPermissions(unfinished, file);
-      syncInode(unfinished);
-      renameSync(unfinished, file);
-      syncDirectory(dirname(file));
-    } finally {
-      for (const leftover of leftovers) rmSync(leftover, { force: true });
-      release();
-    }
-  } finally {
-    process.umask(mask);
-  }
+  const removeLeftovers = (): void => {
+    for (const leftover of leftovers) rmSync(leftover, { force: true });
+  };
+  using cleanup = new DisposableStack();
+  cleanup.adopt(process.umask(0o077), (mask) => process.umask(mask));
+  cleanup.defer(claim(file, `${unfinished}-claim`));
+  cleanup.defer(removeLeftovers);
+  removeLeftovers();
+  const createdMs = Date.now();
+  await fill(unfinished);
+  finish(unfinished, sealed, createdMs);
+  await appendChecksum(unfinished);
+  await peekBackup(unfinished, check);
+  inheritPermissions(unfinished, file);
+  syncInode(unfinished);
+  renameSync(unfinished, file);
+  syncDirectory(dirname(file));
 }
 
 /** Keeps two backups from overwriting each other. The kernel releases the lock on exit. */
@@ -136,51 +133,30 @@ export async function readBackup<T>(file: string, use: (backup: Backup) => Promi
   const corrupted = (reason: string) =>
     new OperatorError({ problem: `${file} is corrupted (${reason})`, fix: 'use another backup' });
   if (hasChecksum(file) && !(await matchesChecksum(file))) throw corrupted('wrong checksum');
-  withConnection(file, (database) => {
-    const damage = findDamage(database);
-    if (damage !== undefined) throw corrupted(damage);
-    requireKnownVersion(database, file);
-  });
-  return peekBackup(file, use);
+  using database = connectSqlite(file, BUSY_MS);
+  const damage = findDamage(database);
+  if (damage !== undefined) throw corrupted(damage);
+  requireKnownVersion(database, file);
+  return await use(backupIn(database, file));
 }
 
 /** Like `readBackup`, without verifying anything. */
 export async function peekBackup<T>(file: string, use: (backup: Backup) => Promise<T>): Promise<T> {
-  const database = connectSqlite(file, BUSY_MS);
-  try {
-    return await use(backupIn(database, file));
-  } finally {
-    database.close();
-  }
+  using database = connectSqlite(file, BUSY_MS);
+  return await use(backupIn(database, file));
 }
 
 /** Goes by the header alone. A node keeps its database in WAL mode, which a backup never is in. */
 export function fileType(file: string): 'backup' | 'database' | 'other' {
   const header = Buffer.alloc(HEADER.length);
-  const handle = openSync(file, 'r');
-  try {
-    readSync(handle, header);
-  } finally {
-    closeSync(handle);
-  }
+  using opened = openFile(file, 'r');
+  readSync(opened.fd, header);
   if (header.readUInt32BE(HEADER.applicationId) !== APPLICATION_ID) return 'other';
   return header[HEADER.writeVersion] === 2 ? 'database' : 'backup';
 }
 
-function withConnection(file: string, use: (database: SqliteConnection) => unknown): void {
-  const database = connectSqlite(file, BUSY_MS);
-  try {
-    use(database);
-  } finally {
-    database.close();
-  }
-}
-
-function finish(
-  database: SqliteConnection,
-  sealed: Uint8Array | undefined,
-  createdMs: number,
-): void {
+function finish(file: string, sealed: Uint8Array | undefined, createdMs: number): void {
+  using database = connectSqlite(file, BUSY_MS);
   // A single file, with no WAL next to it.
   database.exec('PRAGMA journal_mode = DELETE');
   const damage = findDamage(database);

@@ -4,17 +4,12 @@ import { isMainThread, workerData } from 'node:worker_threads';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import { connectSqlite } from './sqlite-driver.ts';
 
-function copy({ from, to, busyMs }: { from: string; to: string; busyMs: number }): void {
-  const database = connectSqlite(from, busyMs);
-  try {
-    database.exec(`VACUUM INTO '${to.replaceAll("'", "''")}'`);
-  } finally {
-    database.close();
-  }
-}
-
 try {
-  if (!isMainThread) copy(workerData);
+  if (!isMainThread) {
+    const { from, to, busyMs }: { from: string; to: string; busyMs: number } = workerData;
+    using database = connectSqlite(from, busyMs);
+    database.exec(`VACUUM INTO '${to.replaceAll("'", "''")}'`);
+  }
 } catch (error) {
   // A driver's own error class would lose its message between threads.
   throw new Error(errorMessage(error));
