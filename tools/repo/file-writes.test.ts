@@ -16,11 +16,12 @@ const VOLUME_WRITES = /\.(?:mkdir|remove|rename|truncate|write)(?=\()/g;
 /** The other functions that each file imports, or * for the whole module, and its `VOLUME_WRITES`. */
 const WRITERS: Readonly<Record<string, string>> = {
   // The primitives.
-  'io/files/durable-files.ts': 'fsyncSync mkdirSync openSync renameSync rmSync writeFileSync',
+  'io/files/durable-files.ts': 'fsyncSync mkdirSync openFile renameSync rmSync writeFileSync',
   'io/files/file-calls.ts': '*',
-  'io/files/ownership.ts': 'fchmodSync fchownSync fsyncSync mkdirSync openSync',
-  'io/files/replace.ts': 'fchmodSync fchownSync fsyncSync openSync renameSync rmSync writeFileSync',
-  'io/files/sync.ts': 'fsyncSync openSync',
+  'io/files/open-file.ts': 'openSync',
+  'io/files/ownership.ts': 'fchmodSync fchownSync fsyncSync mkdirSync openFile',
+  'io/files/replace.ts': 'fchmodSync fchownSync fsyncSync openFile renameSync rmSync writeFileSync',
+  'io/files/sync.ts': 'fsyncSync openFile',
   // A running node.
   'io/pki/signer/token-pin.ts': 'rmSync writeFileSync',
   'io/store/sql/sqlite-open.ts': 'mkdirSync openSync',
@@ -35,7 +36,7 @@ const WRITERS: Readonly<Record<string, string>> = {
   'server/features/journal/journal.ts': '.remove',
   // Commands.
   'io/store/sql/backup-checksum.ts': 'appendFileSync open',
-  'io/store/sql/sqlite-backup.ts': 'openSync renameSync rmSync',
+  'io/store/sql/sqlite-backup.ts': 'openFile openSync renameSync rmSync',
   'server/cli/config-file.ts': 'writeFileSync',
   'server/cli/new-file.ts': 'createWriteStream openSync renameSync rmSync',
   'server/features/backup/backup-file.ts': 'renameSync',
@@ -59,7 +60,7 @@ const WRITERS: Readonly<Record<string, string>> = {
   'server/host/compile-cache.ts': 'chmodSync mkdirSync',
   'server/recorder.ts': 'mkdirSync openSync unlinkSync writeSync',
   // These open files only to read them.
-  'io/dns/hosts-file.ts': 'openSync',
+  'io/dns/hosts-file.ts': 'openFile',
   'io/files/operator-file.ts': 'openSync',
   'io/http/connection-limit.ts': 'open',
 };
@@ -88,6 +89,7 @@ function writesIn(text: string): string {
   const uses = code.matchAll(/(?:import \{([^}]*)\} from )?['"](?:node:)?fs(?:\/promises)?['"]/g);
   const names = [...uses].flatMap(([, list = '*']) => list.split(','));
   const calls = /files\/(?:volume|file-calls)\.ts'/.test(text) && text.match(VOLUME_WRITES);
+  if (text.includes("/open-file.ts'")) names.push('openFile');
   return [...names, ...new Set(calls || [])]
     .map((name) => name.trim().split(' as ')[0]!)
     .filter((name) => name !== '' && !READS.test(name))
