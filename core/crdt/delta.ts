@@ -7,7 +7,7 @@ import type { Json } from '../lib/json.ts';
 import { isSumText } from './digest.ts';
 import type { Dot, Origin, RecordKey, StoredRecord } from './record.ts';
 import { isKindName, type Schema } from './schema.ts';
-import { id as isId } from './shape.ts';
+import { count, id as isId, type Shape } from './shape.ts';
 import { type Cells, cellsFromJson, cellsToJson, isWidth } from './sketch.ts';
 import {
   isOrigin,
@@ -189,36 +189,21 @@ export function decodeRequest(
   decoder: VectorDecoder = IN_FULL,
 ): SyncRequest | undefined {
   return attempt(() => {
-    const names = ['chain', 'clockMs', 'cursor', 'knows', 'listing', 'origin', 'vector'];
-    const request = readMembers(json, names);
-    decoder.mention(readNames(request['knows']));
+    const request = readMembers(json);
+    decoder.mention(read(request['knows'], isNames));
     return {
-      origin: nullOr(request['origin'], readOrigin),
+      origin: nullOr(request['origin'], (origin) => read(origin, isOrigin)),
       vector: must(decoder.decode(request['vector'])),
       cursor: readCursor(request['cursor'], decoder),
-      chain: readShort(request['chain']),
+      chain: read(request['chain'], isShort),
       scan: nullOr(request['listing'], (listing) => ({
-        after: readPosition(readMembers(listing, ['after'])['after']),
+        after: readPosition(readMembers(listing)['after']),
       })),
-      clockMs: readCount(request['clockMs']),
+      clockMs: read(request['clockMs'], count),
       ...('repair' in request && { repair: readRepairRequest(request['repair']) }),
     };
   });
 }
-
-const DELTA_MEMBERS = [
-  'base',
-  'chain',
-  'clockMs',
-  'complete',
-  'floor',
-  'isEstablished',
-  'known',
-  'listing',
-  'next',
-  'records',
-  'since',
-];
 
 /** Decodes a peer's delta; undefined if any part of it is malformed. */
 export function decodeDelta(
@@ -227,10 +212,10 @@ export function decodeDelta(
   decoder: VectorDecoder = IN_FULL,
 ): Delta | undefined {
   return attempt(() => {
-    const delta = readMembers(json, DELTA_MEMBERS);
+    const delta = readMembers(json);
     return {
       base: must(decoder.decode(delta['base'])),
-      chain: readShort(delta['chain']),
+      chain: read(delta['chain'], isShort),
       since: readCursor(delta['since'], decoder),
       known: nullOr(delta['known'], readDot),
       records: readRecords(schema, delta['records']),
@@ -238,8 +223,8 @@ export function decodeDelta(
       next: readCursor(delta['next'], decoder),
       complete: nullOr(delta['complete'], (complete) => readComplete(complete, decoder)),
       scan: nullOr(delta['listing'], (listing) => readKeyScan(schema, listing, decoder)),
-      clockMs: readCount(delta['clockMs']),
-      isEstablished: readBoolean(delta['isEstablished']),
+      clockMs: read(delta['clockMs'], count),
+      isEstablished: read(delta['isEstablished'], flag),
       ...('repair' in delta && { repair: readRepairResponse(delta['repair']) }),
     };
   });
@@ -253,9 +238,9 @@ export function recordToJson(record: StoredRecord): Json {
 /** Aborts decoding. It never leaves this file. */
 class Malformed extends Error {}
 
-function attempt<T>(read: () => T): T | undefined {
+function attempt<T>(decode: () => T): T | undefined {
   try {
-    return read();
+    return decode();
   } catch (error) {
     if (error instanceof Malformed) return undefined;
     throw error;
@@ -267,31 +252,40 @@ function must<T>(value: T | undefined): T {
   return value;
 }
 
-function nullOr<T>(json: unknown, read: (json: unknown) => T): T | null {
-  return json === null ? null : read(json);
+function nullOr<T>(json: unknown, decode: (json: unknown) => T): T | null {
+  return json === null ? null : decode(json);
 }
 
-/** The members of an object that must have these names. Others, from a newer node, are ignored. */
-function readMembers(
-  json: unknown,
-  names: readonly string[],
-): { readonly [name: string]: unknown } {
+/** A missing member fails when it is read. Unknown ones, from a newer node, are ignored. */
+function readMembers(json: unknown): { readonly [name: string]: unknown } {
   if (typeof json !== 'object' || json === null) throw new Malformed();
-  for (const name of names) if (!Object.hasOwn(json, name)) throw new Malformed();
   return json as { readonly [name: string]: unknown };
+}
+
+function read<T>(json: unknown, isValid: Shape<T>): T {
+  if (!isValid(json)) throw new Malformed();
+  return json;
+}
+
+function isShort(json: unknown): json is string {
+  return typeof json === 'string' && json.length <= 80 && json.isWellFormed();
+}
+
+function isNames(json: unknown): json is readonly string[] {
+  return Array.isArray(json) && json.length <= MAX_NAMES && json.every(isShort);
+}
+
+/** A sum of sequence numbers, which need not be a safe integer. */
+function isTotal(json: unknown): json is number {
+  return Number.isInteger(json) && (json as number) >= 0;
 }
 
 function readCursor(json: unknown, { decode }: VectorDecoder): Cursor | null {
   return nullOr(json, (value) => {
-    const { boot, generation, bulk, urgent, checkpoint } = readMembers(value, [
-      'boot',
-      'bulk',
-      'generation',
-      'urgent',
-    ]);
+    const { boot, generation, bulk, urgent, checkpoint } = readMembers(value);
     if (!Number.isSafeInteger(generation)) throw new Malformed();
     return {
-      boot: readShort(boot),
+      boot: read(boot, isShort),
       generation: generation as number,
       bulk: must(decode(bulk)),
       urgent: must(decode(urgent)),
@@ -301,19 +295,9 @@ function readCursor(json: unknown, { decode }: VectorDecoder): Cursor | null {
 }
 
 function readCheckpoint(json: unknown, decode: VectorDecoder['decode']): Checkpoint {
-  const { origin, revision, sent, total } = readMembers(json, [
-    'origin',
-    'revision',
-    'sent',
-    'total',
-  ]);
+  const { origin, revision, sent, total } = readMembers(json);
   if (!isTotal(revision) || !isTotal(total)) throw new Malformed();
-  return { origin: readOrigin(origin), revision, sent: must(decode(sent)), total };
-}
-
-/** A sum of sequence numbers, which need not be a safe integer. */
-function isTotal(json: unknown): json is number {
-  return Number.isInteger(json) && (json as number) >= 0;
+  return { origin: read(origin, isOrigin), revision, sent: must(decode(sent)), total };
 }
 
 /** The inverse of `cursorToJson`; undefined for anything but a cursor. */
@@ -321,32 +305,17 @@ export function cursorFromJson(json: unknown): Cursor | undefined {
   return attempt(() => readCursor(json, IN_FULL)) ?? undefined;
 }
 
-function readShort(json: unknown): string {
-  if (typeof json !== 'string' || json.length > 80 || !json.isWellFormed()) throw new Malformed();
-  return json;
-}
-
-function readNames(json: unknown): readonly string[] {
-  if (!Array.isArray(json) || json.length > MAX_NAMES) throw new Malformed();
-  return json.map(readShort);
-}
-
 function readPosition(json: unknown): Position {
   return nullOr(json, (value) => {
-    const { kind, id } = readMembers(value, ['id', 'kind']);
+    const { kind, id } = readMembers(value);
     if (!isKindName(kind) || !isId(id)) throw new Malformed();
     return { kind, id };
   });
 }
 
-function readOrigin(json: unknown): Origin {
-  if (!isOrigin(json)) throw new Malformed();
-  return json;
-}
-
 function readDot(json: unknown): Dot {
   if (!Array.isArray(json) || json.length !== 2 || !isSeq(json[1])) throw new Malformed();
-  return { origin: readOrigin(json[0]), seq: json[1] };
+  return { origin: read(json[0], isOrigin), seq: json[1] };
 }
 
 function readRecords(schema: Schema, json: unknown): readonly StoredRecord[] {
@@ -367,31 +336,16 @@ function readRecord(schema: Schema, json: unknown): StoredRecord {
 }
 
 function readComplete(json: unknown, { decode }: VectorDecoder): NonNullable<Delta['complete']> {
-  const { vector, digest } = readMembers(json, ['digest', 'vector']);
-  const { day, sum } = readMembers(digest, ['day', 'sum']);
+  const { vector, digest } = readMembers(json);
+  const { day, sum } = readMembers(digest);
   return {
     vector: must(decode(vector)),
-    digest: { day: readCount(day), sum: nullOr(sum, readSum) },
+    digest: { day: read(day, count), sum: sum === null ? null : read(sum, isSumText) },
   };
 }
 
-function readCount(json: unknown): number {
-  if (!Number.isSafeInteger(json) || (json as number) < 0) throw new Malformed();
-  return json as number;
-}
-
-function readBoolean(json: unknown): boolean {
-  if (typeof json !== 'boolean') throw new Malformed();
-  return json;
-}
-
-function readSum(json: unknown): string {
-  if (typeof json !== 'string' || !isSumText(json)) throw new Malformed();
-  return json;
-}
-
 function readKeyScan(schema: Schema, json: unknown, { decode }: VectorDecoder): KeyScan {
-  const listing = readMembers(json, ['after', 'records', 'through', 'vector']);
+  const listing = readMembers(json);
   return {
     after: readPosition(listing['after']),
     through: readPosition(listing['through']),
@@ -401,7 +355,7 @@ function readKeyScan(schema: Schema, json: unknown, { decode }: VectorDecoder): 
 }
 
 function readRepairRequest(json: unknown): RepairRequest {
-  const { kind, width, keys } = readMembers(json, ['kind']);
+  const { kind, width, keys } = readMembers(json);
   if (kind === 'prepare') return { kind };
   if (kind === 'compare' && isWidth(width)) return { kind, width };
   if (kind !== 'fetch' || !Array.isArray(keys)) throw new Malformed();
@@ -410,10 +364,10 @@ function readRepairRequest(json: unknown): RepairRequest {
 }
 
 function readRepairResponse(json: unknown): RepairResponse {
-  const { kind, cells, count } = readMembers(json, ['kind']);
+  const { kind, cells, count: fetched } = readMembers(json);
   if (kind === 'sketch') return { kind, cells: must(cellsFromJson(cells)) };
-  if (kind !== 'fetched' || count === 0) throw new Malformed();
-  return { kind, count: readCount(count) };
+  if (kind !== 'fetched' || fetched === 0) throw new Malformed();
+  return { kind, count: read(fetched, count) };
 }
 
 function repairToJson(repair: RepairRequest | RepairResponse): Json {

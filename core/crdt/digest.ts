@@ -128,8 +128,8 @@ function hex(word: number): string {
   return a + b + HEX[(word >>> 8) & 0xff]! + HEX[word & 0xff]!;
 }
 
-export function isSumText(text: string): boolean {
-  return SUM.test(text);
+export function isSumText(json: unknown): json is string {
+  return typeof json === 'string' && SUM.test(json);
 }
 
 /** The day on which a record expires, or `NEVER`. */

@@ -36,19 +36,16 @@ export function changedMetadata(before: ReplicaState | undefined, after: Replica
   // Hot path: most inputs only read.
   if (before === after) return NO_METADATA;
   const metadata = new Map<string, string | null>();
-  const note = (name: string, old: string | undefined, now: string): void => {
-    if (old !== now) metadata.set(`replica/${name}`, now);
-  };
-  note('origin', before?.origin, after.origin);
-  const noteNumber = (name: string, old: number | undefined, now: number): void => {
-    if (old !== now) metadata.set(`replica/${name}`, now.toString());
+  const note = <T extends string | number>(name: string, old: T | undefined, now: T): void => {
+    if (old !== now) metadata.set(`replica/${name}`, String(now));
   };
   const noteFlag = (name: string, old: boolean, now: boolean): void => {
     if (old !== now) metadata.set(`replica/${name}`, now ? '1' : null);
   };
-  noteNumber('seq', before?.seq, after.seq);
-  noteNumber('peer-day', before?.peerDay, after.peerDay);
-  noteNumber('horizon', before?.digest.horizonDay, after.digest.horizonDay);
+  note('origin', before?.origin, after.origin);
+  note('seq', before?.seq, after.seq);
+  note('peer-day', before?.peerDay, after.peerDay);
+  note('horizon', before?.digest.horizonDay, after.digest.horizonDay);
   noteFlag('uncounted', before?.hasDigest === false, !after.hasDigest);
   noteFlag('established', before?.isEstablished === true, after.isEstablished);
   if (before?.singleNodeOrigin !== after.singleNodeOrigin)

@@ -2,6 +2,7 @@
 // Invariant: a parsed message is fully validated and bounded in size, and a request's ballot is
 // always the sender's own.
 
+import { count, matching } from '../../crdt/shape.ts';
 import { fromBase64 } from '../../lib/bytes.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../lib/json.ts';
 import { LIMITS } from '../../lib/limits.ts';
@@ -38,7 +39,7 @@ export interface LogAnswer {
 
 export const NO_ANSWER: LogAnswer = { size: null, isFork: false, votes: null, batch: null };
 
-const NAME = /^[A-Za-z0-9_-]{1,64}$/;
+const isName = matching(/^[A-Za-z0-9_-]{1,64}$/);
 /** The entry's name, as in `LoggedEntry`, followed by the entry itself. */
 const ENTRY = /^(?:(?:[0-9a-f]{2}){0,20}|order:[\x21-\x7e]{1,200}) [A-Za-z0-9+/]+={0,2}$/;
 
@@ -143,18 +144,12 @@ function isEntry(json: Json): json is string {
   return entry !== undefined && isSignable(entry);
 }
 
-function isName(json: Json | undefined): json is string {
-  return typeof json === 'string' && NAME.test(json);
-}
-
 function isIndex(json: Json | undefined): json is number {
-  return (
-    Number.isSafeInteger(json) && (json as number) >= 0 && (json as number) <= FORMAT.maxEntries
-  );
+  return count(json) && json <= FORMAT.maxEntries;
 }
 
 function isEpoch(json: Json | undefined): json is number {
-  return Number.isSafeInteger(json) && (json as number) > 0;
+  return count(json) && json > 0;
 }
 
 function isHash(json: Json | undefined): json is string {

@@ -7,7 +7,7 @@
 import { MAX_TERM_LENGTH, type SearchTerm } from '../../../crdt/columns.ts';
 import { registerValue } from '../../../crdt/lattice.ts';
 import type { Fields } from '../../../crdt/record.ts';
-import { list, object, type Shape, string, time } from '../../../crdt/shape.ts';
+import { count, list, object, type Shape, string, time } from '../../../crdt/shape.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../../lib/json.ts';
 import type { IdentifierType } from '../../../lib/names/identifier.ts';
 import { isIdentifierType, NAME_TYPES } from '../../../lib/names/name-types.ts';
@@ -189,7 +189,7 @@ export function failureTerms(fields: Fields): readonly SearchTerm[] {
 
 /** Returns no term if a peer has sent an invalid time or value. */
 function at(atMs: Json | undefined, field: string, value: Json = ''): readonly SearchTerm[] {
-  if (!isTime(atMs) || typeof value !== 'string') return NONE;
+  if (!count(atMs) || typeof value !== 'string') return NONE;
   if (value === '' && field.endsWith(':')) return NONE;
   return [{ term: termOf(field, value), atMs }];
 }
@@ -197,10 +197,6 @@ function at(atMs: Json | undefined, field: string, value: Json = ''): readonly S
 /** The term under which a value is stored. */
 export function termOf(field: string, value: string): string {
   return `${field}${foldTerm(field, value)}`.slice(0, MAX_TERM_LENGTH);
-}
-
-function isTime(atMs: Json | undefined): atMs is number {
-  return Number.isSafeInteger(atMs) && (atMs as number) >= 0;
 }
 
 /** Names and contacts are case-insensitive; hashes and ids are exact. */
