@@ -5,7 +5,7 @@
 
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { equalBytes } from '../../../core/lib/bytes.ts';
-import { syntheticNonce } from '../../pki/crypto/nonce.ts';
+import { syntheticNonce, TAG_BYTES } from '../../pki/crypto/gcm.ts';
 import {
   contextTag,
   encode,
@@ -27,7 +27,6 @@ const ORI_KEM = objectIdentifier('1.2.840.113549.1.9.16.13.3');
 const HKDF_SHA256 = sequence(objectIdentifier('1.2.840.113549.1.9.16.3.28'));
 const DATA = encodedOid('cmsData');
 const VERSION_0 = integer(0);
-const TAG_BYTES = 16;
 /** RFC 3394 §2.2.3.1. */
 const WRAP_IV = Buffer.from('a6a6a6a6a6a6a6a6', 'hex');
 

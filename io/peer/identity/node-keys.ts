@@ -4,8 +4,6 @@
 // KEM key or URL keeps the id and is signed into a descriptor with a later `madeMs`.
 
 import {
-  createCipheriv,
-  createDecipheriv,
   createPrivateKey,
   createPublicKey,
   generateKeyPairSync,
@@ -16,6 +14,7 @@ import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts'
 import { concatBytes, fromBase64Url, toBase64Url, toUtf8 } from '../../../core/lib/bytes.ts';
 import { parseJson } from '../../../core/lib/json.ts';
 import { OperatorError } from '../../operator-error.ts';
+import { decryptGcm, encryptGcm, NONCE_BYTES } from '../../pki/crypto/gcm.ts';
 import { KEM_SEED_BYTES, mlKem768 } from '../../pki/crypto/ml-kem.ts';
 import { clusterKey } from './cluster-key.ts';
 import { readDescriptor } from './descriptor.ts';
@@ -40,8 +39,6 @@ type EntryName = (typeof NODE_KEY_ENTRIES)[number];
 /** The entries by name. The first two hold wrapped secrets. */
 export type NodeKeyMetadata = ReadonlyMap<EntryName, string>;
 
-const NONCE_BYTES = 12;
-const TAG_BYTES = 16;
 const WRAPPED = /^v1\.([A-Za-z0-9_-]{27})\.([A-Za-z0-9_-]{40,1000})$/;
 
 /** A stored entry is unusable. The message names it and says what to do. */
@@ -140,10 +137,8 @@ function laterThan({ descriptor }: NodeKeys, nowMs: number): number {
 }
 
 function wrap(key: Uint8Array, name: EntryName, node: string, secret: Uint8Array): string {
-  const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(wrappedFor(name, node));
-  const sealed = Buffer.concat([nonce, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);
-  return `v1.${node}.${sealed.toString('base64url')}`;
+  const parts = encryptGcm(key, randomBytes(NONCE_BYTES), wrappedFor(name, node), secret);
+  return `v1.${node}.${toBase64Url(concatBytes(...parts))}`;
 }
 
 function unwrap(
@@ -156,18 +151,10 @@ function unwrap(
   const sealed = sealedText === undefined ? undefined : fromBase64Url(sealedText);
   if (sealed === undefined) throw new NodeKeyError(name, 'it is malformed');
   if (owner !== node) throw new NodeKeyError(name, `it belongs to node ${owner}, not to ${node}`);
+  // It may predate a rotation of the cluster secret.
   for (const key of keys) {
-    try {
-      const nonce = sealed.subarray(0, NONCE_BYTES);
-      const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES })
-        .setAAD(wrappedFor(name, node))
-        .setAuthTag(sealed.subarray(-TAG_BYTES));
-      const secret = decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES));
-      decipher.final();
-      return new Uint8Array(secret);
-    } catch {
-      // It may predate a rotation of the cluster secret.
-    }
+    const secret = decryptGcm(key, wrappedFor(name, node), sealed);
+    if (secret !== undefined) return new Uint8Array(secret);
   }
   throw new NodeKeyError(name, 'it is corrupted, or was encrypted with a different cluster secret');
 }

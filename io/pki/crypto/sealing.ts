@@ -3,19 +3,16 @@
 // ciphertext and different contents never share a nonce. Layout: nonce, ciphertext, tag.
 // Invariant: deterministic; a wrong key or context yields no plaintext.
 
-import { createCipheriv, createDecipheriv, createHmac, timingSafeEqual } from 'node:crypto';
-import { NONCE_BYTES, syntheticNonce } from './nonce.ts';
-
-const TAG_BYTES = 16;
-const CIPHER = 'aes-256-gcm';
+import { createHmac, timingSafeEqual } from 'node:crypto';
+import { concatBytes } from '../../../core/lib/bytes.ts';
+import { decryptGcm, encryptGcm, NONCE_BYTES, syntheticNonce } from './gcm.ts';
 
 /** Encrypts `content`, bound to a context that is needed to decrypt it. `key` is 32 bytes. */
 export function seal(key: Uint8Array, context: string, content: Uint8Array): Uint8Array {
   const nonce = nonceOf(key, context, content);
-  const cipher = createCipheriv(CIPHER, subkey(key, 'encryption'), nonce);
-  cipher.setAAD(Buffer.from(context, 'utf8'));
-  const parts = [nonce, cipher.update(content), cipher.final(), cipher.getAuthTag()];
-  return new Uint8Array(Buffer.concat(parts));
+  return concatBytes(
+    ...encryptGcm(subkey(key, 'encryption'), nonce, Buffer.from(context), content),
+  );
 }
 
 /** The plaintext, or undefined if the key, the context or any bit of the input is wrong. */
@@ -24,19 +21,10 @@ export function unseal(
   context: string,
   sealed: Uint8Array,
 ): Uint8Array | undefined {
-  if (sealed.length < NONCE_BYTES + TAG_BYTES) return undefined;
-  const nonce = sealed.subarray(0, NONCE_BYTES);
-  const decipher = createDecipheriv(CIPHER, subkey(key, 'encryption'), nonce);
-  decipher.setAAD(Buffer.from(context, 'utf8'));
-  decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
-  try {
-    const body = decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES));
-    const content = new Uint8Array(Buffer.concat([body, decipher.final()]));
-    return timingSafeEqual(nonce, nonceOf(key, context, content)) ? content : undefined;
-  } catch {
-    // The authentication tag does not match.
-    return undefined;
-  }
+  const content = decryptGcm(subkey(key, 'encryption'), Buffer.from(context), sealed);
+  if (content === undefined) return undefined;
+  const isOwn = timingSafeEqual(sealed.subarray(0, NONCE_BYTES), nonceOf(key, context, content));
+  return isOwn ? new Uint8Array(content) : undefined;
 }
 
 /** Like `unseal`, with the first of several keys that fits. */
