@@ -69,10 +69,7 @@ const REFUSED: ReadonlyMap<DerKind, readonly [problem: string, conversion: Conve
 
 /** All certificates and CRLs in a file as PEM, without duplicates. Throws FileError. */
 export function readCertificates(file: string, bytes?: Uint8Array): string {
-  const blocks = itemsIn(file, 'certificate', bytes)
-    .filter(isCertificateOrCrl)
-    .map(({ label, der }) => toPem(label, der));
-  return [...new Set(blocks)].join('');
+  return [...new Set(pemBlocksOf(itemsIn(file, 'certificate', bytes)))].join('');
 }
 
 /**
@@ -82,10 +79,7 @@ export function readCertificates(file: string, bytes?: Uint8Array): string {
 export function certificatesOnly(file: string, content: string): string {
   const { items } = contentsOf(file, Buffer.from(content, 'latin1'));
   if (items.every(isCertificateOrCrl)) return content;
-  return items
-    .filter(isCertificateOrCrl)
-    .map(({ label, der }) => toPem(label, der))
-    .join('');
+  return pemBlocksOf(items).join('');
 }
 
 /** The certificates and CRLs in a file or a part of one, if any. Throws FileError. */
@@ -96,6 +90,10 @@ export function certificatesAndCrls(file: string, bytes: Uint8Array): readonly I
 /** Everything in a file that is recognized, including keys. Throws FileError. */
 export function recognizedItems(file: string, bytes: Uint8Array): readonly Item[] {
   return contentsOf(file, bytes).items;
+}
+
+function pemBlocksOf(items: readonly Item[]): readonly string[] {
+  return items.filter(isCertificateOrCrl).map(({ label, der }) => toPem(label, der));
 }
 
 function isCertificateOrCrl({ kind }: Item): boolean {

@@ -3,6 +3,7 @@
 // (every two zero bytes are a value), so it is read only as far as needed.
 
 import { toHex } from '../../core/lib/bytes.ts';
+import { unlessThrown } from '../operator-error.ts';
 import { DerError, DerReader, type DerValue } from './der-reader.ts';
 
 export type DerKind =
@@ -51,7 +52,7 @@ export function knownDer(bytes: Uint8Array): Known | undefined {
   const beginning = toHex(bytes.subarray(0, 24));
   const found = BEGINNINGS.find(([pattern]) => pattern.test(beginning));
   if (found !== undefined) return { kind: found[1], label: '' };
-  const outline = outlineOf(bytes);
+  const outline = unlessThrown(DerError, () => outlineOf(bytes)) ?? '';
   const [, kind, label] = OUTLINES.find(([pattern]) => pattern.test(outline)) ?? [];
   return kind && label ? { kind, label } : undefined;
 }
@@ -80,15 +81,10 @@ export function splitDerValues(bytes: Uint8Array): readonly Uint8Array[] {
 }
 
 function outlineOf(bytes: Uint8Array): string {
-  try {
-    const members = firstMembers(new DerReader(bytes, 'it').any('it'));
-    const [first] = members;
-    const isConstructed = first !== undefined && (first.tag & 0x20) !== 0;
-    return `${tagsOf(members)} (${isConstructed ? tagsOf(firstMembers(first)) : ''}`;
-  } catch (error) {
-    if (error instanceof DerError) return '';
-    throw error;
-  }
+  const members = firstMembers(new DerReader(bytes, 'it').any('it'));
+  const [first] = members;
+  const isConstructed = first !== undefined && (first.tag & 0x20) !== 0;
+  return `${tagsOf(members)} (${isConstructed ? tagsOf(firstMembers(first)) : ''}`;
 }
 
 function firstMembers({ content }: DerValue): readonly DerValue[] {

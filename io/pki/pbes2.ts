@@ -5,6 +5,7 @@
 
 import { createCipheriv, createDecipheriv, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';
+import { unlessThrown } from '../operator-error.ts';
 import { integer, nullValue, objectIdentifier, octetString, sequence, TAG } from './der.ts';
 import { DerError, type DerValue, readChildren, readDer, readSmallInteger } from './der-reader.ts';
 
@@ -33,7 +34,7 @@ export function decryptWithPassword(
   der: Uint8Array,
   password: string,
 ): Uint8Array | 'wrong password' | 'other format' {
-  const parsed = parse(der);
+  const parsed = unlessThrown(DerError, () => parse(der));
   if (parsed === undefined) return 'other format';
   try {
     const decipher = createDecipheriv(CIPHER, keyOf(password, parsed), parsed.iv);
@@ -58,20 +59,15 @@ function algorithmOf({ salt, iterations, iv }: Parameters): Uint8Array {
 }
 
 function parse(der: Uint8Array): (Parameters & { readonly content: Uint8Array }) | undefined {
-  try {
-    const outer = readDer(der, TAG.sequence, 'it');
-    const at = (...path: number[]): DerValue => path.reduce(childAt, outer);
-    const parameters = {
-      salt: at(0, 1, 0, 1, 0).content,
-      iterations: readSmallInteger(at(0, 1, 0, 1, 1), 'the iteration count'),
-      iv: at(0, 1, 1, 1).content,
-    };
-    const isOurs = equalBytes(algorithmOf(parameters), at(0).bytes);
-    return isOurs ? { ...parameters, content: at(1).content } : undefined;
-  } catch (error) {
-    if (error instanceof DerError) return undefined;
-    throw error;
-  }
+  const outer = readDer(der, TAG.sequence, 'it');
+  const at = (...path: number[]): DerValue => path.reduce(childAt, outer);
+  const parameters = {
+    salt: at(0, 1, 0, 1, 0).content,
+    iterations: readSmallInteger(at(0, 1, 0, 1, 1), 'the iteration count'),
+    iv: at(0, 1, 1, 1).content,
+  };
+  const isOurs = equalBytes(algorithmOf(parameters), at(0).bytes);
+  return isOurs ? { ...parameters, content: at(1).content } : undefined;
 }
 
 function childAt(value: DerValue, index: number): DerValue {

@@ -14,25 +14,25 @@ import {
   contextTag,
   explicit,
   integer,
-  namedBits,
   objectIdentifier,
-  octetString,
   sequence,
-  setOf,
-  TAG,
   time,
   unsignedInteger,
 } from '../../pki/der.ts';
-import { DerReader, readBitString, readSequence } from '../../pki/der-reader.ts';
-import { extension } from '../../pki/x509/extensions.ts';
+import { type Certificate, NO_EXPIRY_MS, parseCertificate } from '../../pki/x509/certificate.ts';
+import {
+  basicConstraintsLeaf,
+  extension,
+  keyUsage,
+  subjectKeyIdentifier,
+} from '../../pki/x509/extensions.ts';
 import { keyIdOf } from '../../pki/x509/issuer.ts';
+import { encodeName } from '../../pki/x509/name.ts';
 
 const ECDSA_SHA256 = sequence(objectIdentifier('1.2.840.10045.4.3.2'));
 /** The bytes that precede the uncompressed point in a P-256 SubjectPublicKeyInfo. */
 const P256_SPKI_HEAD = Buffer.from('3059301306072a8648ce3d020106082a8648ce3d030107034200', 'hex');
 const P256_SPKI_BYTES = 91;
-/** RFC 5280 §4.1.2.5: there is no date of expiry. */
-const NO_EXPIRY_MS = Date.UTC(9999, 11, 31, 23, 59, 59);
 
 /** The descriptor fields that the certificate covers. */
 export interface CertificateContent {
@@ -43,7 +43,6 @@ export interface CertificateContent {
 }
 
 export interface NodeCertificate {
-  readonly der: Uint8Array;
   readonly spki: Uint8Array;
   /** Its subjectKeyIdentifier, by which messages name their signer. */
   readonly keyId: Uint8Array;
@@ -60,10 +59,10 @@ export function makeNodeCertificate(content: CertificateContent, key: KeyObject)
   return sequence(tbs, ECDSA_SHA256, bitString(sign('sha256', tbs, key)));
 }
 
-/** Parses only as far as the key. Throws unless it is a certificate for a P-256 key. */
+/** Throws unless it is a certificate for a P-256 key. */
 export function readNodeCertificate(der: Uint8Array): NodeCertificate {
   const { spki } = partsOf(der);
-  return { der, spki, keyId: keyIdOf(pointOf(spki)) };
+  return { spki, keyId: keyIdOf(pointOf(spki)) };
 }
 
 /** True when the key inside has signed exactly this content. */
@@ -85,17 +84,15 @@ function signedPart(content: CertificateContent, spki: Uint8Array): Uint8Array {
   const { url, kemPublicKey, madeMs } = content;
   const kemHash = hash('sha256', kemSpki(kemPublicKey), 'base64url');
   const id = nodeIdOf(spki);
-  const name = sequence(
-    setOf(sequence(objectIdentifier('2.5.4.3'), characterString(TAG.utf8String, id))),
-  );
+  const name = encodeName({ commonName: id });
   const serial = hash('sha256', `${id} ${madeMs} ${url} ${kemHash}`, 'buffer').subarray(0, 16);
   const names = [url, `ni:///sha-256;${kemHash}`].map((uri) =>
     characterString(contextTag(6, 'primitive'), uri),
   );
   const extensions = [
-    extension('basicConstraints', 'critical', sequence()),
-    extension('keyUsage', 'critical', namedBits([0])),
-    extension('subjectKeyIdentifier', 'not critical', octetString(keyIdOf(pointOf(spki)))),
+    basicConstraintsLeaf(),
+    keyUsage(['digitalSignature']),
+    subjectKeyIdentifier(keyIdOf(pointOf(spki))),
     extension('subjectAltName', 'not critical', sequence(...names)),
   ];
   return sequence(
@@ -110,29 +107,16 @@ function signedPart(content: CertificateContent, spki: Uint8Array): Uint8Array {
   );
 }
 
-interface CertificateParts {
-  readonly tbs: Uint8Array;
-  readonly spki: Uint8Array;
-  readonly signature: Uint8Array;
-}
-
-function partsOf(der: Uint8Array): CertificateParts {
-  const label = 'the certificate';
-  const outer = readSequence(der, label);
-  const tbs = outer.next(TAG.sequence, 'the signed part');
-  const algorithm = outer.next(TAG.sequence, 'the algorithm').bytes;
-  const signature = readBitString(outer.next(TAG.bitString, 'the signature'), 'the signature');
-  outer.end();
-  const fields = new DerReader(tbs.content, label);
-  for (let skipped = 0; skipped < 6; skipped++) fields.any('a field');
-  const spki = fields.next(TAG.sequence, 'the public key').bytes;
+function partsOf(der: Uint8Array): Certificate {
+  const certificate = parseCertificate(der);
+  const { spki, signatureAlgorithm: algorithm } = certificate;
   const isP256 =
     spki.length === P256_SPKI_BYTES &&
     equalBytes(spki.subarray(0, P256_SPKI_HEAD.length), P256_SPKI_HEAD) &&
     spki[P256_SPKI_HEAD.length] === 4;
   if (!isP256) throw new Error("the certificate's key is not P-256");
   if (!equalBytes(algorithm, ECDSA_SHA256)) throw new Error('the algorithm is not ECDSA-SHA-256');
-  return { tbs: tbs.bytes, spki, signature };
+  return certificate;
 }
 
 function pointOf(spki: Uint8Array): Uint8Array {

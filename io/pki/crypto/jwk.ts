@@ -5,11 +5,10 @@
 // Never here: whether an elliptic curve point is on its curve (OpenSSL checks that on import).
 
 import { concatBytes, fromBase64Url } from '../../../core/lib/bytes.ts';
-import { orUndefined } from '../../../core/lib/errors.ts';
-import { bad, isJsonObject, type Reading } from '../../../core/lib/json.ts';
+import { bad, isJsonObject, ownValue, type Reading } from '../../../core/lib/json.ts';
 import type { Jwk } from '../../../core/lib/jws-algorithm.ts';
-import { bitString, integer, nullValue, objectIdentifier, sequence } from '../der.ts';
-import { noble } from './noble.ts';
+import { integer, sequence } from '../der.ts';
+import { encodeSpki, isValidEd25519, type KeyKind, keyLength } from '../x509/public-key.ts';
 
 export interface KeyMaterial {
   /** Required members only, in the order RFC 7638 §3.2 hashes them. */
@@ -21,23 +20,11 @@ export interface KeyMaterial {
 /** Members that only a private or secret key has (RFC 7518 §6, RFC 8037 §2, RFC 9964 §3). */
 const PRIVATE_MEMBERS = ['d', 'p', 'q', 'dp', 'dq', 'qi', 'oth', 'k', 'priv'] as const;
 
-/** EC curve (RFC 7518 §6.2.1.1) -> object identifier and bytes of one coordinate. */
-const CURVES = {
-  'P-256': { oid: '1.2.840.10045.3.1.7', coordinateLength: 32 },
-  'P-384': { oid: '1.3.132.0.34', coordinateLength: 48 },
-  'P-521': { oid: '1.3.132.0.35', coordinateLength: 66 },
-} as const;
+/** RFC 7518 §6.2.1.1. */
+const CURVES = ['P-256', 'P-384', 'P-521'];
 
-/** AKP algorithm (RFC 9964 §5) -> object identifier (RFC 9881 §2) and bytes of the public key. */
-const ML_DSA = {
-  'ML-DSA-44': { oid: '2.16.840.1.101.3.4.3.17', publicLength: 1312 },
-  'ML-DSA-65': { oid: '2.16.840.1.101.3.4.3.18', publicLength: 1952 },
-  'ML-DSA-87': { oid: '2.16.840.1.101.3.4.3.19', publicLength: 2592 },
-} as const;
-
-const EC_PUBLIC_KEY = '1.2.840.10045.2.1';
-const RSA_ENCRYPTION = '1.2.840.113549.1.1.1';
-const ED25519 = '1.3.101.112';
+/** RFC 9964 §5. */
+const ML_DSA = ['ML-DSA-44', 'ML-DSA-65', 'ML-DSA-87'];
 
 /** RSA modulus sizes that are accepted, in bits. */
 const RSA_BITS = { min: 2048, max: 8192 } as const;
@@ -61,21 +48,20 @@ export function readJwk(input: unknown): Reading<KeyMaterial> {
   if (!isJsonObject(input)) {
     return bad('the key is not a JSON object');
   }
-  const members = input as { readonly [name: string]: unknown };
-  const exposed = PRIVATE_MEMBERS.find((name) => Object.hasOwn(members, name));
+  const exposed = PRIVATE_MEMBERS.find((name) => Object.hasOwn(input, name));
   if (exposed !== undefined) {
     return bad(
       `the key includes the private member "${exposed}"; it is now exposed, so generate a new key`,
     );
   }
-  const kty = Object.hasOwn(members, 'kty') ? members['kty'] : undefined;
+  const kty = ownValue(input, 'kty');
   if (typeof kty !== 'string' || !Object.hasOwn(FAMILIES, kty)) {
     return bad(`the key type must be one of ${Object.keys(FAMILIES).join(', ')}`);
   }
   const { required, read } = FAMILIES[kty]!;
   const jwk: { [name: string]: string } = {};
   for (const name of required) {
-    const value = Object.hasOwn(members, name) ? members[name] : undefined;
+    const value = ownValue(input, name);
     if (typeof value !== 'string') return bad(`an ${kty} key requires the string member "${name}"`);
     jwk[name] = value;
   }
@@ -84,17 +70,16 @@ export function readJwk(input: unknown): Reading<KeyMaterial> {
 
 function readEc(jwk: Jwk): Reading<KeyMaterial> {
   const { crv = '', x = '', y = '' } = jwk;
-  if (!Object.hasOwn(CURVES, crv)) return bad(`an EC key must be on ${namesOf(CURVES)}`);
-  const { oid, coordinateLength } = CURVES[crv as keyof typeof CURVES];
+  if (!CURVES.includes(crv)) return bad(`an EC key must be on ${CURVES.join(', ')}`);
+  const kind = `ec:${crv}` as KeyKind;
+  const coordinateLength = (keyLength(kind) - 1) / 2;
   const first = fromBase64Url(x);
   const second = fromBase64Url(y);
   // RFC 7518 §6.2.1.2: always the full size of a coordinate, even if it starts with zeros.
   if (first?.length !== coordinateLength || second?.length !== coordinateLength) {
     return bad(`"x" and "y" of a ${crv} key must be ${coordinateLength} bytes in base64url`);
   }
-  const point = concatBytes(Uint8Array.of(4), first, second);
-  const algorithm = sequence(objectIdentifier(EC_PUBLIC_KEY), objectIdentifier(oid));
-  return good(jwk, sequence(algorithm, bitString(point)));
+  return good(jwk, kind, concatBytes(Uint8Array.of(4), first, second));
 }
 
 function readRsa(jwk: Jwk): Reading<KeyMaterial> {
@@ -112,8 +97,7 @@ function readRsa(jwk: Jwk): Reading<KeyMaterial> {
   if (exponent % 2n === 0n || exponent < MIN_EXPONENT || exponent >= EXPONENT_LIMIT) {
     return bad('the RSA exponent must be odd, at least 65537 and below 2^64');
   }
-  const algorithm = sequence(objectIdentifier(RSA_ENCRYPTION), nullValue());
-  return good(jwk, sequence(algorithm, bitString(sequence(integer(modulus), integer(exponent)))));
+  return good(jwk, 'rsa', sequence(integer(modulus), integer(exponent)));
 }
 
 function readOkp(jwk: Jwk): Reading<KeyMaterial> {
@@ -124,24 +108,23 @@ function readOkp(jwk: Jwk): Reading<KeyMaterial> {
   // OpenSSL imports any 32 bytes. With a point of small order a signature made without any
   // private key verifies for every message.
   if (!isValidEd25519(bytes)) return bad('"x" is not a valid Ed25519 point, or has small order');
-  return good(jwk, sequence(sequence(objectIdentifier(ED25519)), bitString(bytes)));
+  return good(jwk, 'ed25519', bytes);
 }
 
 function readAkp(jwk: Jwk): Reading<KeyMaterial> {
   const { alg = '', pub = '' } = jwk;
-  if (!Object.hasOwn(ML_DSA, alg)) return bad(`"alg" of an AKP key must be ${namesOf(ML_DSA)}`);
-  const { oid, publicLength } = ML_DSA[alg as keyof typeof ML_DSA];
+  if (!ML_DSA.includes(alg)) return bad(`"alg" of an AKP key must be ${ML_DSA.join(', ')}`);
+  const kind = alg.toLowerCase() as KeyKind;
+  const publicLength = keyLength(kind);
   const bytes = fromBase64Url(pub);
   if (bytes?.length !== publicLength) {
     return bad(`"pub" of an ${alg} key must be ${publicLength} bytes in base64url`);
   }
-  return good(jwk, sequence(sequence(objectIdentifier(oid)), bitString(bytes)));
+  return good(jwk, kind, bytes);
 }
 
-/** Whether this is a canonically encoded curve point that does not have small order. */
-export function isValidEd25519(bytes: Uint8Array): boolean {
-  const { ed25519 } = noble('curves/ed25519');
-  return orUndefined(() => ed25519.Point.fromBytes(bytes, false).isSmallOrder()) === false;
+function good(jwk: Jwk, kind: KeyKind, bits: Uint8Array): Reading<KeyMaterial> {
+  return { ok: true, value: { jwk, spki: encodeSpki(kind, bits) } };
 }
 
 /** A Base64urlUInt (RFC 7518 §2): big-endian in the fewest bytes. */
@@ -149,12 +132,4 @@ function readInteger(text: string): bigint | undefined {
   const bytes = fromBase64Url(text);
   if (bytes === undefined || bytes.length === 0 || bytes[0] === 0) return undefined;
   return BigInt(`0x${Buffer.from(bytes).toString('hex')}`);
-}
-
-function namesOf(table: object): string {
-  return Object.keys(table).join(', ');
-}
-
-function good(jwk: Jwk, spki: Uint8Array): Reading<KeyMaterial> {
-  return { ok: true, value: { jwk, spki } };
 }

@@ -2,8 +2,9 @@
 
 import { hash } from 'node:crypto';
 import { ExplainedError } from '../../../core/lib/explanation.ts';
-import { nullValue, objectIdentifier, octetString, sequence, unsignedInteger } from '../der.ts';
+import { nullValue, octetString, sequence, unsignedInteger } from '../der.ts';
 import type { KeyType } from '../x509/key-type.ts';
+import { encodedOid } from '../x509/oids.ts';
 import { CryptokiError, type Session } from './cryptoki.ts';
 
 export type Curve = 'P-256' | 'P-384' | 'P-521';
@@ -30,30 +31,15 @@ export const FAMILIES = {
   OKP: { keyType: 0x40, generate: 0x1055, sign: 0x1057 },
 } as const;
 export const CURVES: { readonly [curve in Curve]: CurveInfo } = {
-  'P-256': {
-    oid: objectIdentifier('1.2.840.10045.3.1.7'),
-    digest: 'sha256',
-    bytes: 32,
-    hashAndSign: 0x1044,
-  },
-  'P-384': {
-    oid: objectIdentifier('1.3.132.0.34'),
-    digest: 'sha384',
-    bytes: 48,
-    hashAndSign: 0x1045,
-  },
-  'P-521': {
-    oid: objectIdentifier('1.3.132.0.35'),
-    digest: 'sha512',
-    bytes: 66,
-    hashAndSign: 0x1046,
-  },
+  'P-256': { oid: encodedOid('p256'), digest: 'sha256', bytes: 32, hashAndSign: 0x1044 },
+  'P-384': { oid: encodedOid('p384'), digest: 'sha384', bytes: 48, hashAndSign: 0x1045 },
+  'P-521': { oid: encodedOid('p521'), digest: 'sha512', bytes: 66, hashAndSign: 0x1046 },
 };
 export const UNSUPPORTED = {
   problem: 'this key type is not supported in a token',
   fix: 'use P-256, P-384, P-521, RSA or Ed25519',
 };
-const SHA256 = sequence(objectIdentifier('2.16.840.1.101.3.4.2.1'), nullValue());
+const SHA256 = sequence(encodedOid('sha256'), nullValue());
 const CKM_SHA256_RSA_PKCS = 0x40;
 
 export function keyKind(type: KeyType): KeyKind {

@@ -7,8 +7,9 @@ import { contextTag, encode, integer, octetString, sequence } from '../der.ts';
 import { fromPem, toPem } from '../pem.ts';
 import { KEY_TYPES } from './key-type.ts';
 import { type CaKey, generateCaKey, readCaKey } from './keys.ts';
-import { mlDsaKeyOfSeed, mlDsaSpki, readMlDsaKey, writeMlDsaKey } from './ml-dsa-key.ts';
+import { mlDsaKeyOfSeed, readMlDsaKey, writeMlDsaKey } from './ml-dsa-key.ts';
 import { keyAlgorithm } from './public-key.ts';
+import { encodeSpki } from './public-key.ts.ts';
 import { deriveSecret } from './signer.ts';
 
 /** A deterministic stand-in for the system's generator. */
@@ -105,7 +106,7 @@ test('RFC 9881 §C.1: the example keys round-trip exactly', () => {
   const seedOnly = 'MDQCAQAwCwYJYIZIAWUDBAMRBCKAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f';
   const key = readMlDsaKey(Buffer.from(seedOnly, 'base64'))!;
   assert.is(Buffer.from(writeMlDsaKey(key)).toString('base64'), seedOnly);
-  const spki = Buffer.from(mlDsaSpki(key)).toString('base64');
+  const spki = Buffer.from(encodeSpki(key.kind, key.publicKey)).toString('base64');
   assert.ok(spki.startsWith('MIIFMjALBglghkgBZQMEAxEDggUhANeytHJUquDbReeTDUqY0sl9jxOX0Xidr6Fw'));
   const expanded = Buffer.from(writeMlDsaKey({ ...key, seed: undefined })).toString('base64');
   assert.ok(

@@ -19,11 +19,10 @@ import {
   isMlDsa,
   type MlDsaKey,
   mlDsaKeyOfSeed,
-  mlDsaSpki,
   readMlDsaKey,
   writeMlDsaKey,
 } from './ml-dsa-key.ts';
-import { type PublicKey, readPublicKey } from './public-key.ts';
+import { encodeSpki, type PublicKey, readPublicKey } from './public-key.ts';
 import { attempt, refuse, unwrapOrRefuse } from './refusal.ts';
 import { readSignatureAlgorithm, signatureAlgorithmOf } from './signature-algorithm.ts';
 import { type Signer, type Verifier, verifierOf } from './signer.ts';
@@ -89,7 +88,7 @@ function nodeCaKey(privateKey: KeyObject): CaKey {
 
 /** Uses the deterministic variant of FIPS 204 signing, without extra entropy. */
 function mlDsaCaKey(key: MlDsaKey): CaKey {
-  const publicKey = unwrapOrRefuse(readPublicKey(mlDsaSpki(key)));
+  const publicKey = unwrapOrRefuse(readPublicKey(encodeSpki(key.kind, key.publicKey)));
   return caKey(key.kind, publicKey, {
     sign: (message) => signMlDsa(key.kind, key.expanded, message),
     toPem: () => toPem('PRIVATE KEY', writeMlDsaKey(key)),

@@ -4,8 +4,9 @@ import { createPublicKey, type webcrypto } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findPublishedKey } from './known-keys.ts';
-import { mlDsaKeyOfSeed, mlDsaSpki } from './ml-dsa-key.ts';
+import { mlDsaKeyOfSeed } from './ml-dsa-key.ts';
 import { readPublicKey } from './public-key.ts';
+import { encodeSpki } from './public-key.ts.ts';
 
 const PUBLISHED: readonly [source: string, jwk: webcrypto.JsonWebKey][] = [
   [
@@ -211,7 +212,7 @@ for (const [source, jwk] of PUBLISHED) {
 for (const kind of ['ml-dsa-44', 'ml-dsa-65', 'ml-dsa-87'] as const) {
   test(`the ${kind} key of RFC 9881 §C.1 is refused`, () => {
     const seed = Uint8Array.from({ length: 32 }, (_, index) => index);
-    const reading = readPublicKey(mlDsaSpki(mlDsaKeyOfSeed(kind, seed)));
+    const reading = readPublicKey(encodeSpki(kind, mlDsaKeyOfSeed(kind, seed).publicKey));
     assert.match(reading.ok ? '' : reading.reason, /published in RFC 9881 §C\.1/);
   });
 }

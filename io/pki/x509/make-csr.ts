@@ -2,11 +2,12 @@
 // Invariant: csr.ts can read everything that `makeCsr` creates.
 
 import type { Identifier } from '../../../core/lib/names/identifier.ts';
-import { bitString, contextTag, encode, integer, sequence, setOf } from '../der.ts';
+import { contextTag, encode, integer, sequence, setOf } from '../der.ts';
 import { subjectAltName } from './extensions.ts';
 import type { CaKey } from './keys.ts';
 import { encodeName } from './name.ts';
 import { encodedOid } from './oids.ts';
+import { withSignature } from './signer.ts';
 
 export interface CsrContent {
   /** Any signing key, such as a CaKey. */
@@ -36,5 +37,5 @@ export function signCsr(
     key.publicKey.spki,
     encode(contextTag(0, 'constructed'), ...(extensions.length === 0 ? [] : [request])),
   );
-  return sequence(info, key.signatureAlgorithm, bitString(key.sign(info)));
+  return withSignature(info, key, key.sign(info));
 }

@@ -25,13 +25,7 @@ import { isUnmarkedUtf16, scanPem } from '../../../core/lib/pem.ts';
 import { decodeText } from '../../files/operator-file.ts';
 import { octetString, TAG } from '../der.ts';
 import { knownDer } from '../der-kind.ts';
-import {
-  DerReader,
-  type DerValue,
-  readDer,
-  readObjectIdentifier,
-  readSequence,
-} from '../der-reader.ts';
+import { DerReader, type DerValue, readDer } from '../der-reader.ts';
 import { fromPem } from '../pem.ts';
 import { type CsrKey, MAX_CSR_BYTES, provenKey } from './csr.ts';
 import { altNameLabel, attributeLabel, extensionLabels, subjectLabel } from './csr-labels.ts';
@@ -41,6 +35,7 @@ import { keyIdOf } from './issuer.ts';
 import { OID } from './oids.ts';
 import { attempt, refuse, unlessMalformed } from './refusal.ts';
 import type { SignatureAlgorithm } from './signature-algorithm.ts';
+import { readAlgorithmId } from './signature-algorithm.ts';
 
 export interface ManualCsr extends CsrKey {
   /** The CNs and SANs that are valid names, in the CSR's order. */
@@ -96,7 +91,8 @@ export function readManualCsr(der: Uint8Array): Reading<ManualCsr> {
   return attempt(WHAT, () => {
     if (der.length > MAX_CSR_BYTES) refuse(`the CSR is longer than ${MAX_CSR_BYTES} bytes`);
     const parts = splitCsr(der);
-    const key = provenKey(parts, SHA1.get(algorithmOid(parts.algorithm)));
+    const algorithm = readAlgorithmId(parts.algorithm, 'the signature algorithm');
+    const key = provenKey(parts, SHA1.get(algorithm.oid));
     const subject = parts.subject.filter((field) => fieldText(field) !== '');
     const commonNameFields = subject.filter(({ oid }) => oid === OID.commonName);
     const requests = parts.attributes.filter(isExtensionRequest);
@@ -185,11 +181,6 @@ function bareBlocks(text: string): Uint8Array[] {
 function labelOf(item: Item): readonly string[] {
   if (typeof item === 'string') return [item];
   return 'label' in item ? [item.label] : [];
-}
-
-function algorithmOid(algorithm: Uint8Array): string {
-  const name = 'the signature algorithm';
-  return readObjectIdentifier(readSequence(algorithm, name).next(TAG.objectIdentifier, name), name);
 }
 
 function isExtensionRequest({ oid }: Field): boolean {

@@ -4,7 +4,7 @@
 
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { ML_DSA, type MlDsaKind } from '../crypto/ml-dsa.ts';
-import { bitString, contextTag, encode, integer, octetString, sequence, TAG } from '../der.ts';
+import { contextTag, encode, integer, octetString, sequence, TAG } from '../der.ts';
 import { DerReader, readSequence } from '../der-reader.ts';
 import { keyAlgorithm, kindOfAlgorithm } from './public-key.ts';
 import { refuse } from './refusal.ts';
@@ -44,11 +44,6 @@ export function writeMlDsaKey(key: MlDsaKey): Uint8Array {
       ? octetString(key.expanded)
       : encode(contextTag(0, 'primitive'), key.seed);
   return sequence(integer(0), keyAlgorithm(key.kind), octetString(choice));
-}
-
-/** DER SubjectPublicKeyInfo of a key. */
-export function mlDsaSpki(key: MlDsaKey): Uint8Array {
-  return sequence(keyAlgorithm(key.kind), bitString(key.publicKey));
 }
 
 export function isMlDsa(kind: string): kind is MlDsaKind {

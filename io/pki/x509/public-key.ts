@@ -8,8 +8,8 @@ import { toBase64Url, toHex } from '../../../core/lib/bytes.ts';
 import { orUndefined } from '../../../core/lib/errors.ts';
 import type { Explanation } from '../../../core/lib/explanation.ts';
 import type { Reading } from '../../../core/lib/json.ts';
-import { isValidEd25519 } from '../crypto/jwk.ts';
-import { nullValue, sequence, TAG } from '../der.ts';
+import { noble } from '../crypto/noble.ts';
+import { bitString, nullValue, sequence, TAG } from '../der.ts';
 import { readBitString, readObjectIdentifier, readSequence, readUnsigned } from '../der-reader.ts';
 import type { KeyType } from './key-type.ts';
 import { findPublishedKey } from './known-keys.ts';
@@ -77,6 +77,20 @@ export function keyAlgorithm(kind: KeyKind): Uint8Array {
   return KINDS.find((row) => row.kind === kind)!.algorithm;
 }
 
+export function keyLength(kind: KeyKind): number {
+  return KINDS.find((row) => row.kind === kind)!.length;
+}
+
+export function encodeSpki(kind: KeyKind, bits: Uint8Array): Uint8Array {
+  return sequence(keyAlgorithm(kind), bitString(bits));
+}
+
+/** Whether this is a canonically encoded curve point that does not have small order. */
+export function isValidEd25519(bytes: Uint8Array): boolean {
+  const { ed25519 } = noble('curves/ed25519');
+  return orUndefined(() => ed25519.Point.fromBytes(bytes, false).isSmallOrder()) === false;
+}
+
 function parsePublicKey(spki: Uint8Array): PublicKey {
   const fields = readSequence(spki, 'it');
   const algorithmDer = fields.next(TAG.sequence, 'its algorithm').bytes;
@@ -96,16 +110,12 @@ function whyUnsupported(algorithmDer: Uint8Array): Explanation {
   const fields = readSequence(algorithmDer, what);
   const oid = readObjectIdentifier(fields.next(TAG.objectIdentifier, what), what);
   if (oid === OID.rsaPss) {
-    return {
-      problem: 'keys that are restricted to RSA-PSS are not supported',
-      fix: 'generate a plain RSA key',
-    };
+    const problem = 'keys that are restricted to RSA-PSS are not supported';
+    return { problem, fix: 'generate a plain RSA key' };
   }
   if (oid === OID.rsaEncryption) {
-    return {
-      problem: 'RSA keys whose parameters are not NULL are not supported',
-      fix: 're-encode the key with openssl pkey',
-    };
+    const problem = 'RSA keys whose parameters are not NULL are not supported';
+    return { problem, fix: 're-encode the key with openssl pkey' };
   }
   if (oid !== OID.ecPublicKey)
     return { problem: "the key's algorithm is not supported", fix: SUPPORTED };

@@ -49,11 +49,7 @@ const BROKEN: ReadonlyMap<string, string> = new Map([
   ['1.2.840.10040.4.3', 'SHA-1'],
 ]);
 
-const HASHES: ReadonlyMap<string, SignatureHash> = new Map<string, SignatureHash>([
-  [OID.sha256, 'sha256'],
-  [OID.sha384, 'sha384'],
-  [OID.sha512, 'sha512'],
-]);
+const HASHES: readonly SignatureHash[] = ['sha256', 'sha384', 'sha512'];
 
 /** The AlgorithmIdentifier a CA key of this kind signs with. */
 export function signatureAlgorithmOf(kind: KeyKind): { oid: OidName; der: Uint8Array } {
@@ -77,11 +73,11 @@ const CA_ALGORITHMS = {
 /** The name of the algorithm's hash, if that is known to be broken. */
 export function brokenHash(der: Uint8Array): string | undefined {
   return unlessMalformed(() => {
-    const { oid, fields } = readIdentifier(der, 'the signature algorithm');
+    const { oid, fields } = readAlgorithmId(der, 'the signature algorithm');
     if (oid !== OID.rsaPss) return BROKEN.get(oid);
     const { hashField, maskField } = readPssFields(fields);
     const hash =
-      hashField && maskField ? readIdentifier(hashField.content, 'the hash').oid : OID.sha1;
+      hashField && maskField ? readAlgorithmId(hashField.content, 'the hash').oid : OID.sha1;
     return hash === OID.sha1 ? 'SHA-1' : undefined;
   });
 }
@@ -95,7 +91,7 @@ export function readSignatureAlgorithm(
   { allowsNull = false } = {},
 ): SignatureAlgorithm {
   const name = `the signature algorithm of ${what}`;
-  const { oid, fields } = readIdentifier(der, name);
+  const { oid, fields } = readAlgorithmId(der, name);
   if (oid === OID.rsaPss) return readPss(fields, what);
   const algorithm = ALGORITHMS.get(oid);
   if (algorithm === undefined) {
@@ -130,7 +126,7 @@ export function verifySignature(
 }
 
 /** The OID of an AlgorithmIdentifier, and a reader for its parameters. */
-function readIdentifier(der: Uint8Array, name: string) {
+export function readAlgorithmId(der: Uint8Array, name: string) {
   const fields = readSequence(der, name);
   return { oid: readObjectIdentifier(fields.next(TAG.objectIdentifier, name), name), fields };
 }
@@ -180,11 +176,11 @@ function readInteger(field: DerValue | undefined, what: string, fallback: number
 }
 
 function readHash(der: Uint8Array, what: string): SignatureHash {
-  const { oid, fields } = readIdentifier(der, 'the hash');
+  const { oid, fields } = readAlgorithmId(der, 'the hash');
   fields.optional(TAG.null, 'the hash parameters');
   fields.end();
   return (
-    HASHES.get(oid) ??
+    HASHES.find((name) => OID[name] === oid) ??
     refuse({ problem: `${what} is signed with RSA-PSS over hash ${oid}`, fix: 'use SHA-256' })
   );
 }
