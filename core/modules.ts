@@ -50,7 +50,6 @@ export const REGISTRY = new Registry(
 export const SCHEMA = REGISTRY.schema;
 
 export type Command = CommandOf<(typeof MODULES)[number]>;
-/** The value that a command returns when it succeeds. */
 export type ValueOf<K extends Command['kind']> = CommandValue<(typeof MODULES)[number], K>;
 export type ResultOf<C extends Command> = Result<ValueOf<C['kind']>>;
 

@@ -12,7 +12,6 @@ import { ReplayGuard } from './replay-guard.ts';
 import { type SessionKey, SessionKeys } from './session-keys.ts';
 
 export interface SessionPorts extends LocalNode {
-  /** Generates a session key. */
   newKey(): string;
 }
 

@@ -91,7 +91,6 @@ export function timestampMs(stamp: Timestamp): number {
   return Number.parseInt(stamp.slice(0, MS_DIGITS), 16);
 }
 
-/** The node that issued a timestamp. */
 export function timestampNode(stamp: Timestamp): string {
   return stamp.slice(MS_DIGITS + COUNTER_DIGITS + 2);
 }

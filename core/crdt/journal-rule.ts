@@ -43,7 +43,6 @@ export function journaledAs(
   return { entry, reapply: (kept) => [{ ...kept, noun }] };
 }
 
-/** Those of these fields that a record has. */
 export function pickFields(fields: Fields, ...names: readonly string[]): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([name]) => names.includes(name)));
 }

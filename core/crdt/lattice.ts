@@ -45,7 +45,6 @@ export const MAX_SET_MEMBERS = 256;
 
 const RANKED = /^[0-9]{3}:[a-z][a-z0-9-]{0,39}$/;
 
-/** All the lattices that exist. */
 export const LATTICES = {
   /** An ordered enum: the value that comes later in the list wins. */
   status: (values: readonly string[]) =>

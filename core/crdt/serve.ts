@@ -304,7 +304,6 @@ function lastKnown(state: ReplicaState, origin: Origin | null): Dot | null {
   return origin === null || seq === undefined ? null : { origin, seq };
 }
 
-/** One range of a key scan. */
 function list(state: ReplicaState, view: View, after: Position, limits: DeltaLimits): KeyScan {
   const rows = view.deletables(after, limits.records);
   const batch = new Batch(limits);

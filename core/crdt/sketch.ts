@@ -28,7 +28,6 @@ export function emptySketch(scope: Digest): Sketch {
   return { scope, cells: emptyCells(LIMITS.sketchWidth) };
 }
 
-/** The sketch after these changes. */
 export function sketchAfter(
   schema: Schema,
   sketch: Sketch | null,

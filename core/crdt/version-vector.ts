@@ -68,7 +68,6 @@ export function withDot(vector: VersionVector, dot: Dot): VersionVector {
   return covers(vector, dot) ? vector : withEntries(vector, [[dot.origin, dot.seq]]);
 }
 
-/** The entries of `vector` that are ahead of `seen`. */
 export function entriesAhead(vector: VersionVector, seen: VersionVector): VersionVector {
   return new Map(gains(vector, seen));
 }

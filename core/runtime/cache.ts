@@ -100,7 +100,6 @@ export class Cache {
     else this.know(record);
   }
 
-  /** Caches that a record was removed. */
   remove(key: RecordKey): void {
     const text = keyText(key);
     this.#old.delete(text);

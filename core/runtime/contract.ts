@@ -19,7 +19,6 @@ export interface ClusterOptions extends GossipOptions {
 }
 
 export interface Options {
-  /** The node ID. */
   readonly node: string;
   /** The replica state that was durable. */
   readonly replica: Omit<ReplicaState, 'schema'>;

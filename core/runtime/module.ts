@@ -36,7 +36,6 @@ export interface Command<A extends App = App, Input = never, T = object> {
   readonly isAcknowledged?: true;
 }
 
-/** One page of a job. */
 export interface Page {
   /** The time that all pages go by, Unix ms. */
   readonly nowMs: number;
@@ -158,7 +157,5 @@ type Commands<C> = C extends unknown
   : never;
 type Values<C, K> = C extends unknown ? ValueOf<C[K & keyof C]> : never;
 
-/** The union of the commands of these modules. */
 export type CommandOf<M> = Commands<Table<M>>;
-/** The value that the command of this name returns. */
 export type CommandValue<M, K> = Values<Table<M>, K>;

@@ -76,7 +76,6 @@ export function applyCall(calls: FileCalls, [name, ...args]: FileCall): Promise<
   return Reflect.apply(calls[name], undefined, args);
 }
 
-/** Calls that all go through `send`. */
 export function callsThrough(send: (call: FileCall) => Promise<unknown>): FileCalls {
   const names = Object.keys(LOCAL_CALLS) as (keyof FileCalls)[];
   const calls = names.map((name) => [name, (...args: unknown[]) => send([name, ...args])]);

@@ -8,7 +8,6 @@ import type { NextStep } from '../../core/lib/explanation.ts';
 import { shellWord } from '../printable.ts';
 import { hasAcl } from './replace.ts';
 
-/** The user that a server runs as. */
 export interface ServerUser {
   readonly uid: number;
   readonly name?: string;

@@ -52,7 +52,6 @@ export const MAX_PAGE_RECORDS = 10_000;
 // PostgreSQL cannot store NUL in text, and a lone surrogate has no UTF-8 encoding.
 const UNSTORABLE = /[\0\ud800-\udfff]/u;
 
-/** The length of a `TermRow`. */
 export const TERM_CELLS = 3;
 
 /** Converts a row back to a record. */

@@ -79,7 +79,6 @@ export interface Store {
   after(origin: string, seq: number, limit: number): Promise<StoredRecord[]>;
   /** Runs all of a query's reads on one snapshot. It takes one queue slot, whatever its size. */
   read(query: Query): Promise<Loaded>;
-  /** All metadata. */
   meta(): Promise<Map<string, string>>;
   /** Resolves if the database responds; otherwise rejects with the reason. */
   check(): Promise<void>;

@@ -19,7 +19,6 @@ const VARIABLE = /^[()]|(?<!^\\)[*+?}]$/;
 /** Backreferences, word boundaries and escapes of several characters. */
 const BEYOND_TOKENS = /\\[^\WdDsSwW]/;
 
-/** Whether any of the patterns matches the name. */
 export function matchesPattern(patterns: readonly string[], { type, value }: Identifier): boolean {
   const compiled = COMPILED.get(patterns) ?? patterns.map(compile);
   COMPILED.set(patterns, compiled);

@@ -138,7 +138,6 @@ export class IssuanceLog {
     this.hasPendingWork = true;
   }
 
-  /** A peer has reported a log of this size. */
   notePeerSize(size: number, monoMs: number): void {
     if (size <= Math.max(this.size, this.maxPeerSize)) return;
     this.maxPeerSize = size;
@@ -251,7 +250,6 @@ export class IssuanceLog {
     return this.slot!.votes.place;
   }
 
-  /** A batch was appended at this index. */
   noteAppended(index: number, entries: readonly LoggedEntry[], monoMs: number): void {
     entries.forEach(({ serial }, at) => {
       this.backlog.remove(serial);

@@ -153,7 +153,6 @@ function write(tx: Transaction, replica: LogReplica): void {
   }
 }
 
-/** Has the log signed at its current size. */
 function sign(tx: Transaction, log: IssuanceLog): void {
   const { size, signFrom: start, policy } = log;
   const tiles = tilesOf(tx, policy.id);

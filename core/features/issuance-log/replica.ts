@@ -7,7 +7,6 @@ import { IssuanceLog } from './issuance-log.ts';
 
 export interface LogReplica {
   readonly log: IssuanceLog;
-  /** The ID of this node. */
   readonly node: string;
   /** Undefined in single-node mode. */
   readonly cluster: Gossip | undefined;

@@ -25,7 +25,6 @@ export type Direction = 'outgoing' | 'incoming';
 /** What a node knows of its clock without its peers (core/runtime/clock-guard.ts). */
 export type OwnClock = 'steady' | 'doubted' | 'confirmed';
 
-/** The node that these peers belong to. */
 export interface LocalState {
   ownClock(): OwnClock;
   isReady(): boolean;

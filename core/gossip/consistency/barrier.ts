@@ -21,7 +21,6 @@ interface Running {
   failures: number;
 }
 
-/** The result of a barrier. */
 export interface Ended {
   /** The key that its requests wait on. */
   readonly key: RecordKey;

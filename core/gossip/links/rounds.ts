@@ -81,7 +81,6 @@ export class Rounds {
     return this.#only?.includes(peer) ?? true;
   }
 
-  /** Whether a regular round is due. */
   isRoundDue(monoMs: number): boolean {
     return monoMs >= this.#nextMonoMs && this.links.active.length > 0;
   }

@@ -6,7 +6,6 @@ import { LIMITS } from '../../lib/limits.ts';
 import type { NodeDescriptor } from './descriptor.ts';
 import type { MemberTable } from './member-table.ts';
 
-/** The recipient of a removal notice. */
 export interface Recipient {
   readonly descriptor: NodeDescriptor;
   /** Where it was found, which may differ from the URL in its descriptor. */

@@ -48,7 +48,6 @@ export class Sightings {
     this.#monoMs = monoMs;
   }
 
-  /** Notes an authenticated request. */
   noteRequest(node: string, process: string, hasYielded = false): void {
     this.#note(node, process, hasYielded);
   }

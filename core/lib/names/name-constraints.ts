@@ -9,7 +9,6 @@ import { NAME_TYPES } from './name-types.ts';
 /** The bases of subtrees, by type. subtrees.ts has their syntax. */
 export type Subtrees = { readonly [type in IdentifierType]?: readonly string[] };
 
-/** The constraints of one certificate. */
 export interface NameConstraints {
   /** A type that is absent is unconstrained. */
   readonly permitted: Subtrees;

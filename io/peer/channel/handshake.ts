@@ -30,7 +30,6 @@ const DESCRIPTOR_BOUNDS = { size: MAX_HANDSHAKE_BYTES, depth: 2 };
 const VERSION = 2;
 const CHALLENGE_BYTES = 32;
 
-/** Builds the request body. */
 export function requestHandshake(key: Uint8Array, own: Hello): Uint8Array {
   return bodyOf(key, 'request', own, toBase64Url(randomBytes(CHALLENGE_BYTES)));
 }

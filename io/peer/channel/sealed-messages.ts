@@ -57,7 +57,6 @@ export class SealedMessages {
     this.#kemKeys = kemKeysOf(keys);
   }
 
-  /** Rotates this node's keys. */
   renew(keys: NodeKeys): void {
     this.#signer = signerOf(keys);
     this.#kemKeys = kemKeysOf(keys);

@@ -66,7 +66,6 @@ function encodeTbs(content: CrlPlan): Uint8Array {
   );
 }
 
-/** The DER of the entries, concatenated. */
 export function encodeEntries(revoked: Iterable<RevokedEntry>): Uint8Array {
   return Buffer.concat(Array.from(revoked, encodeEntry));
 }

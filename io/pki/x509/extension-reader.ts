@@ -105,7 +105,6 @@ export function readSubjectKeyIdentifier(value: Uint8Array): Uint8Array {
   return readDer(value, TAG.octetString, 'subjectKeyIdentifier').content;
 }
 
-/** The keyIdentifier of an AuthorityKeyIdentifier, if it has one. */
 export function readAuthorityKeyIdentifier(value: Uint8Array): Uint8Array | undefined {
   const what = 'authorityKeyIdentifier';
   const fields = readSequence(value, what);

@@ -47,7 +47,6 @@ const MAX_NONCE_BYTES = 128;
 /** A serial number has 20 bytes at most (RFC 5280 §4.1.2.2); this leaves room for odd ones. */
 const MAX_SERIAL_BYTES = 32;
 
-/** Reads a DER request. */
 export function readOcspRequest(der: Uint8Array): Reading<OcspRequest> {
   return attempt('the request', () => {
     const outer = new DerReader(readDer(der, TAG.sequence, 'it').content, 'the request');

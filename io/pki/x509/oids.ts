@@ -88,7 +88,6 @@ const ENCODED: ReadonlyMap<OidName, Uint8Array> = new Map(
   Object.entries(OID).map(([name, dotted]) => [name as OidName, objectIdentifier(dotted)]),
 );
 
-/** The DER encoding of an object identifier. */
 export function encodedOid(id: Oid): Uint8Array {
   return ENCODED.get(id as OidName) ?? objectIdentifier(id);
 }

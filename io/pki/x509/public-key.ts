@@ -72,7 +72,6 @@ export function kindOfAlgorithm(algorithmDer: Uint8Array): KeyKind | undefined {
   return KIND_BY_ALGORITHM.get(toHex(algorithmDer))?.kind;
 }
 
-/** AlgorithmIdentifier of a kind of key. */
 export function keyAlgorithm(kind: KeyKind): Uint8Array {
   return KINDS.find((row) => row.kind === kind)!.algorithm;
 }

@@ -33,7 +33,6 @@ export function accountOfKey(
   return { account, former: account === undefined ? (made ?? changed) : undefined };
 }
 
-/** Whether an account that this node knows of has this key. */
 export function isAccountKey(tx: Transaction, thumbprint: string): boolean {
   return knownHolder(tx, thumbprint).account !== undefined;
 }

@@ -28,7 +28,6 @@ export function readGrant(text: string): Reading {
   return { ok: true, value: text.includes('/') ? canonical : address };
 }
 
-/** Whether a canonical grant covers a canonical identifier. */
 export function grantCovers(grant: string, { type, value }: Identifier): boolean {
   if (type === 'dns') {
     return grant.startsWith('*.') ? value.endsWith(grant.slice(1)) : value === grant;

@@ -35,7 +35,6 @@ export function typeOf(value: Value): string {
   return oid ? toHex(oid.content) : '';
 }
 
-/** The members of the sequence in the extension with this OID. */
 export function membersOf(extensions: readonly Value[], oid: string): readonly Value[] {
   const octets = children(extensions.find((each) => typeOf(each) === oid)).at(-1);
   return children(children(octets)[0]);

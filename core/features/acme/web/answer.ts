@@ -44,7 +44,6 @@ export function waitFor(kind: string, id: string, ms: number): Outcome {
   return { kind: 'wait', key: { kind, id }, ms };
 }
 
-/** The answer that reports a problem. */
 export function problemAnswer(error: Problem): Answer {
   return {
     status: error.status,
