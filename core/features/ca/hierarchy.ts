@@ -114,9 +114,7 @@ export class Hierarchy {
   revokedBy(parent: string, added: readonly CaRevocation[] = []): readonly CaRevocation[] {
     const entries = new Map<string, CaRevocation>();
     const all = [...this.records.revocations, ...added].filter((entry) => entry.parent === parent);
-    for (const entry of all.sort(byPrecedence)) {
-      if (!entries.has(entry.serial)) entries.set(entry.serial, entry);
-    }
+    for (const entry of all.sort(byPrecedence)) entries.getOrInsert(entry.serial, entry);
     return [...entries.values()];
   }
 

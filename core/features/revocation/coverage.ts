@@ -62,10 +62,7 @@ export class IssuerEvidence {
     const standalone = this.#bases.filter(({ namesDelta }) => !namesDelta);
     this.#complete = newestFirst([...standalone, ...this.#combined]);
     for (const crl of [...crls, ...this.#combined]) {
-      for (const serial of crl.holds) {
-        if (!this.#holds.has(serial)) this.#holds.set(serial, []);
-        this.#holds.get(serial)!.push(crl);
-      }
+      for (const serial of crl.holds) this.#holds.getOrInsert(serial, []).push(crl);
     }
     this.#vouches = evidence.filter(({ vouchedUpTo }) => vouchedUpTo !== undefined);
   }

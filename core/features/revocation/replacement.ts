@@ -121,10 +121,7 @@ function byKey(
 ): ReadonlyMap<string, readonly Candidate[]> {
   const found = new Map<string, Candidate[]>();
   for (const one of candidates) {
-    for (const key of keysOf(one)) {
-      if (!found.has(key)) found.set(key, []);
-      found.get(key)!.push(one);
-    }
+    for (const key of keysOf(one)) found.getOrInsert(key, []).push(one);
   }
   return found;
 }
