@@ -123,3 +123,18 @@ export class StoreError extends OperatorError {
     this.detail = detail;
   }
 }
+
+export function lockedBy(database: string, holder: string): StoreError {
+  const fix = 'stop that process, or give this node its own [database] url';
+  return new StoreError('locked', { problem: `${database} (${holder})`, fix });
+}
+
+export function newerSchema(
+  database: string,
+  version: number,
+  newest: number,
+  fix = 'run the newer version, or restore a backup from before the upgrade',
+): StoreError {
+  const problem = `${database} has schema version ${version}, but this Akamu supports up to ${newest}`;
+  return new StoreError('newer', { problem, fix });
+}

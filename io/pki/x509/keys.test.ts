@@ -8,8 +8,7 @@ import { fromPem, toPem } from '../pem.ts';
 import { KEY_TYPES } from './key-type.ts';
 import { type CaKey, generateCaKey, readCaKey } from './keys.ts';
 import { mlDsaKeyOfSeed, readMlDsaKey, writeMlDsaKey } from './ml-dsa-key.ts';
-import { keyAlgorithm } from './public-key.ts';
-import { encodeSpki } from './public-key.ts.ts';
+import { encodeSpki, keyAlgorithm } from './public-key.ts';
 import { deriveSecret } from './signer.ts';
 
 /** A deterministic stand-in for the system's generator. */

@@ -5,8 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findPublishedKey } from './known-keys.ts';
 import { mlDsaKeyOfSeed } from './ml-dsa-key.ts';
-import { readPublicKey } from './public-key.ts';
-import { encodeSpki } from './public-key.ts.ts';
+import { encodeSpki, readPublicKey } from './public-key.ts';
 
 const PUBLISHED: readonly [source: string, jwk: webcrypto.JsonWebKey][] = [
   [

@@ -12,7 +12,7 @@ import { type DatabaseServer, isSocket, labelOf } from '../database-url.ts';
 import { StoreError } from '../store.ts';
 import {
   explain,
-  foreignTables,
+  hasSchema,
   lockedBy,
   pendingMigrations,
   tlsOptions,
@@ -23,6 +23,7 @@ import { RELATION_NAMES, SCHEMA_MARK } from './schema.ts';
 import {
   CONNECT_MS,
   DEFAULT_BUSY_MS,
+  KEEP_ALIVE_MS,
   LOCK_WAIT_SECS,
   MIGRATION_MS,
   type OnLost,
@@ -34,7 +35,6 @@ import {
   withTimeout,
 } from './session.ts';
 
-const KEEP_ALIVE_MS = 10_000;
 /** A statement can be several MiB, and so can a single record. */
 export const MIN_PACKET_BYTES = 16_777_216;
 const OLDEST_VERSION = [10, 5] as const;
@@ -233,27 +233,20 @@ async function setUp(
   const [version, flush, binlog, sync, packet, readOnly] = row;
   const [major = 0, minor = 0] = String(version).split('.').map(Number);
   const isOld = major < OLDEST_VERSION[0] || (major === 10 && minor < OLDEST_VERSION[1]);
+  const unsuitable = (why: string, remedy: string) => unsuitableServer(server, why, remedy);
   if (isOld || !/mariadb/i.test(version)) {
-    throw unsuitableServer(server, `the server is ${version}`, 'use MariaDB 10.5 or newer');
+    throw unsuitable(`the server is ${version}`, 'use MariaDB 10.5 or newer');
   }
   if (Number(flush) !== 1 || (isOn(binlog) && Number(sync) !== 1)) {
     const remedy =
       'set innodb_flush_log_at_trx_commit = 1 on the server, and sync_binlog = 1 if log_bin is on';
-    throw unsuitableServer(server, 'the server does not sync commits to disk', remedy);
+    throw unsuitable('the server does not sync commits to disk', remedy);
   }
   if (Number(packet) < MIN_PACKET_BYTES) {
-    throw unsuitableServer(
-      server,
-      'max_allowed_packet is too small',
-      'set it to 16M or more on the server',
-    );
+    throw unsuitable('max_allowed_packet is too small', 'set it to 16M or more on the server');
   }
   if (isOn(readOnly)) {
-    throw unsuitableServer(
-      server,
-      'the server is read-only',
-      'point [database] url at the primary',
-    );
+    throw unsuitable('the server is read-only', 'point [database] url at the primary');
   }
   await connection.query(`SET SESSION
     sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION',
@@ -286,7 +279,7 @@ async function lock(connection: Connection, server: DatabaseServer, busyMs: numb
     busyMs / 1000,
     name,
   ]);
-  if (Number(isLocked) !== 1) throw lockedBy(server, `connection ${holder}`);
+  if (Number(isLocked) !== 1) throw lockedBy(labelOf(server), `connection ${holder}`);
   connection.on('end', () => rememberCut(`${labelOf(server)} ${holder}`));
 }
 
@@ -306,14 +299,7 @@ async function versionOf(connection: Connection, server: DatabaseServer): Promis
       WHERE table_schema = database() AND table_name IN (?)`,
     [RELATION_NAMES],
   );
-  const isOurs = rows.some(([name, mark]) => name === 'migrations' && mark === SCHEMA_MARK);
-  if (!isOurs && rows.length > 0) {
-    throw foreignTables(
-      server,
-      rows.map(([name]) => name),
-    );
-  }
-  if (!isOurs) return 0;
+  if (!hasSchema(server, rows)) return 0;
   const [row] = await connection.query('SELECT max(version) FROM migrations');
   return Number(row[0] ?? 0);
 }

@@ -73,11 +73,11 @@ class MariadbSession implements Session {
         VALUES ${values} ${ON_CONFLICT}`;
       sent.push(this.#query(sql, part.flat()));
     }
-    for (const part of chunk(terms, ROWS_PER_STATEMENT, () => 0)) {
+    for (const part of chunk(terms, ROWS_PER_STATEMENT)) {
       const sql = `INSERT IGNORE INTO search_terms VALUES ${tuples(part.length, TERM_CELLS)}`;
       sent.push(this.#query(sql, part.flat()));
     }
-    for (const part of chunk(stale, KEYS_PER_STATEMENT, () => 0)) {
+    for (const part of chunk(stale, KEYS_PER_STATEMENT)) {
       const keys = part.map(() => '(term = ? AND at_ms = ? AND id = ?)').join(' OR ');
       sent.push(this.#query(`DELETE FROM search_terms WHERE ${keys}`, part.flat()));
     }
@@ -93,7 +93,7 @@ class MariadbSession implements Session {
         ON DUPLICATE KEY UPDATE value = VALUES(value)`;
       sent.push(this.#query(sql, part.flat()));
     }
-    for (const keys of chunk(drop, KEYS_PER_STATEMENT, () => 0)) {
+    for (const keys of chunk(drop, KEYS_PER_STATEMENT)) {
       sent.push(this.#query(`DELETE FROM meta WHERE \`key\` IN ${tuples(1, keys.length)}`, keys));
     }
     await Promise.all(sent);
@@ -181,9 +181,9 @@ function tuples(count: number, size: number): string {
 function byKind(keys: readonly RecordKey[]): (readonly [kind: string, ids: string[]])[] {
   const kinds = new Map<string, Set<string>>();
   for (const { kind, id } of keys) kinds.getOrInsert(kind, new Set()).add(id);
-  return [...kinds].flatMap(([kind, ids]) => {
-    return chunk([...ids], KEYS_PER_STATEMENT, () => 0).map((part) => [kind, part] as const);
-  });
+  return [...kinds].flatMap(([kind, ids]) =>
+    chunk([...ids], KEYS_PER_STATEMENT).map((part) => [kind, part] as const),
+  );
 }
 
 /** Forces an index so that no plan depends on statistics. The default is the primary key. */

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type pg from 'pg';
 import { type DatabaseServer, labelOf } from '../database-url.ts';
-import { lockedBy } from './remedies.ts';
+import { lockedBy } from '../store.ts';
 import { rememberCut, wasCutHere } from './session.ts';
 
 /** "AKAM". The lock's second key is the schema, so each schema of a database has its own lock. */
@@ -26,7 +26,8 @@ export async function lockPostgres(
     );
     if (rows[0].locked) break;
     const holder = await holderOf(client);
-    if (performance.now() >= endMs) throw lockedBy(server, holder?.name ?? labelOf(server));
+    if (performance.now() >= endMs)
+      throw lockedBy(labelOf(server), holder?.name ?? labelOf(server));
     if (holder !== undefined && wasCutHere(holder.owner)) {
       await client.query('SELECT pg_terminate_backend($1)', [holder.pid]);
     }

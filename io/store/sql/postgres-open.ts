@@ -8,18 +8,13 @@ import type { DatabaseServer } from '../database-url.ts';
 import { StoreError } from '../store.ts';
 import { lockPostgres } from './postgres-lock.ts';
 import { sharesSession } from './postgres-pooler.ts';
-import {
-  explain,
-  foreignTables,
-  pendingMigrations,
-  tlsOptions,
-  unsuitableServer,
-} from './remedies.ts';
+import { explain, hasSchema, pendingMigrations, tlsOptions, unsuitableServer } from './remedies.ts';
 import { RESTORE_REVOKED_TERMS } from './revoked-terms.ts';
 import { RELATION_NAMES, SCHEMA_MARK } from './schema.ts';
 import {
   CONNECT_MS,
   DEFAULT_BUSY_MS,
+  KEEP_ALIVE_MS,
   LOCK_WAIT_SECS,
   MIGRATION_MS,
   type OnLost,
@@ -30,7 +25,6 @@ import {
   withTimeout,
 } from './session.ts';
 
-const KEEP_ALIVE_MS = 10_000;
 const OLDEST_VERSION = 120_000;
 const HAS_IDLE_TIMEOUT = 140_000;
 const HAS_TRANSACTION_TIMEOUT = 170_000;
@@ -230,27 +224,19 @@ async function setUp(
     pg_is_in_recovery() AS standby,
     current_schema() AS schema`);
   const { version, encoding, fsync, synced, standby, schema } = rows[0];
+  const unsuitable = (why: string, remedy: string) => unsuitableServer(server, why, remedy);
   if (version < OLDEST_VERSION)
-    throw unsuitableServer(server, 'the server is too old', 'use PostgreSQL 12 or newer');
+    throw unsuitable('the server is too old', 'use PostgreSQL 12 or newer');
   if (encoding !== 'UTF8') {
     const remedy = 'use a new one, created with ENCODING UTF8 TEMPLATE template0';
-    throw unsuitableServer(server, `the database is encoded as ${encoding}`, remedy);
+    throw unsuitable(`the database is encoded as ${encoding}`, remedy);
   }
-  if (standby)
-    throw unsuitableServer(server, 'this is a standby', 'point [database] url at the primary');
+  if (standby) throw unsuitable('this is a standby', 'point [database] url at the primary');
   if (fsync !== 'on') {
-    throw unsuitableServer(
-      server,
-      'the server does not sync commits to disk',
-      'set fsync = on on the server',
-    );
+    throw unsuitable('the server does not sync commits to disk', 'set fsync = on on the server');
   }
   if (schema === null) {
-    throw unsuitableServer(
-      server,
-      'the user has no schema',
-      "create one, or correct the user's search_path",
-    );
+    throw unsuitable('the user has no schema', "create one, or correct the user's search_path");
   }
   await stayInSchema(client);
   // A synchronous replication setting that is stricter than `on` is left unchanged.
@@ -287,19 +273,10 @@ async function stayInSchema(client: pg.Client): Promise<void> {
 
 /** Returns 0 if there is no Akamu schema. Throws `foreign` if our table names are taken. */
 async function versionOf(client: pg.Client, server: DatabaseServer): Promise<number> {
-  const { rows } = await client.query(
-    `SELECT relname AS name, obj_description(c.oid, 'pg_class') AS mark
-      FROM pg_class c WHERE relnamespace = current_schema()::regnamespace AND relname = ANY ($1)`,
-    [RELATION_NAMES],
-  );
-  const isOurs = rows.some(({ name, mark }) => name === 'migrations' && mark === SCHEMA_MARK);
-  if (!isOurs && rows.length > 0) {
-    throw foreignTables(
-      server,
-      rows.map(({ name }) => name),
-    );
-  }
-  if (!isOurs) return 0;
+  const text = `SELECT relname, obj_description(c.oid, 'pg_class')
+    FROM pg_class c WHERE relnamespace = current_schema()::regnamespace AND relname = ANY ($1)`;
+  const tables = await client.query<[string, string]>({ text, rowMode: 'array' }, [RELATION_NAMES]);
+  if (!hasSchema(server, tables.rows)) return 0;
   const found = await client.query('SELECT max(version) AS version FROM migrations');
   return Number(found.rows[0].version ?? 0);
 }

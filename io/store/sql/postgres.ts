@@ -107,18 +107,7 @@ class PostgresSession implements Session {
       return;
     }
     await this.#query('BEGIN');
-    for (const rows of others) {
-      await this.#write({
-        rows,
-        terms: [],
-        revised: [],
-        stale: [],
-        outdated: [],
-        forget: [],
-        put: [],
-        drop: [],
-      });
-    }
+    for (const rows of others) await this.#write({ rows });
     await this.#write({ ...changes, rows: first });
     await this.#query('COMMIT');
   }
@@ -161,11 +150,13 @@ class PostgresSession implements Session {
   }
 
   destroy(): void {
-    streamOf(this.#client)?.destroy();
+    // pg has no call that drops a connection immediately.
+    this.#client.connection.stream.destroy();
   }
 
   /** Runs all parts as one statement. They share a snapshot, and no two touch the same row. */
-  async #write({ rows, terms, stale, outdated, forget, put, drop }: Changes): Promise<void> {
+  async #write(changes: Partial<Changes>): Promise<void> {
+    const { rows, terms, stale, outdated, forget, put, drop } = changes;
     const parts: string[] = [];
     const parameters: unknown[] = [];
     const add = (sql: string, lists: readonly unknown[]): void => {
@@ -173,16 +164,16 @@ class PostgresSession implements Session {
       let at = parameters.length - lists.length;
       parts.push(sql.replaceAll('$::', () => `$${++at}::`));
     };
-    if (rows.length > 0) add(WRITE, columnsOf(rows, ROW_CELLS));
-    if (terms.length > 0) add(FIND, columnsOf(terms, TERM_CELLS));
-    if (stale.length > 0) add(STALE, columnsOf(stale, TERM_CELLS));
-    if (outdated.length > 0) {
+    if (rows?.length) add(WRITE, columnsOf(rows, ROW_CELLS));
+    if (terms?.length) add(FIND, columnsOf(terms, TERM_CELLS));
+    if (stale?.length) add(STALE, columnsOf(stale, TERM_CELLS));
+    if (outdated?.length) {
       const beforeMs = Math.min(...outdated.map(([, ms]) => ms));
       add(OUTDATED, [outdated.map(([term]) => term), beforeMs]);
     }
-    if (forget.length > 0) add(FORGET, [forget.map(({ kind }) => kind), forget.map((k) => k.id)]);
-    if (put.length > 0) add(PUT, [put.map(([key]) => key), put.map(([, value]) => value)]);
-    if (drop.length > 0) add(DROP, [drop]);
+    if (forget?.length) add(FORGET, [forget.map(({ kind }) => kind), forget.map((k) => k.id)]);
+    if (put?.length) add(PUT, [put.map(([key]) => key), put.map(([, value]) => value)]);
+    if (drop?.length) add(DROP, [drop]);
     const last = parts.pop();
     if (last === undefined) return;
     const before = parts.map((sql, index) => `part${index} AS (${sql})`);
@@ -245,10 +236,4 @@ function sqlOf({ column, operator, value, isWord }: Condition, parameters: unkno
   // Match the indexed prefix first, then the full text.
   const beginning = `left($${parameters.length}, ${INDEXED_CHARACTERS})`;
   return [`left(${column}, ${INDEXED_CHARACTERS}) = ${beginning}`, sql];
-}
-
-/** The underlying socket, because pg has no call that drops a connection immediately. */
-function streamOf(client: pg.Client): { destroy(): void } | undefined {
-  return (client as unknown as { connection?: { stream?: { destroy(): void } } }).connection
-    ?.stream;
 }

@@ -11,8 +11,8 @@ import { readCertificates, readPrivateKey } from '../../pki/credentials.ts';
 import { systemRoots } from '../../pki/system-roots.ts';
 import { readTlsTrust } from '../../pki/trust-anchors.ts';
 import { type DatabaseServer, isSocket, labelOf, SYSTEM_ROOTS } from '../database-url.ts';
-import { StoreError } from '../store.ts';
-import { MIGRATIONS, type Migration } from './schema.ts';
+import { newerSchema, StoreError } from '../store.ts';
+import { MIGRATIONS, type Migration, SCHEMA_MARK } from './schema.ts';
 import { ConnectionLost, type ServerOptions, ServerUnavailable } from './session.ts';
 
 /** Codes of Node's sockets, the same for every database. */
@@ -84,11 +84,6 @@ export function unsuitableServer(server: DatabaseServer, why: string, remedy: st
   return new StoreError('failed', { problem: `${labelOf(server)}: ${why}`, fix: remedy });
 }
 
-export function lockedBy(server: DatabaseServer, holder: string): StoreError {
-  const remedy = 'stop that process, or give this node its own [database] url';
-  return new StoreError('locked', { problem: `${labelOf(server)} (${holder})`, fix: remedy });
-}
-
 /** The migrations that a schema at version `current` still needs. Throws if it cannot be used. */
 export function pendingMigrations(
   server: DatabaseServer,
@@ -96,24 +91,24 @@ export function pendingMigrations(
   { mustExist }: ServerOptions,
 ): readonly Migration[] {
   const newest = MIGRATIONS.at(-1)?.version ?? 0;
-  if (current > newest) {
-    const remedy = 'run the newer version, or restore a backup from before the upgrade';
-    const versions = `schema version ${current}, but this Akamu supports up to ${newest}`;
-    throw new StoreError('newer', { problem: `${labelOf(server)} has ${versions}`, fix: remedy });
-  }
+  if (current > newest) throw newerSchema(labelOf(server), current, newest);
   if (current === 0 && mustExist) {
     throw new StoreError('failed', `${labelOf(server)} is unexpectedly empty`);
   }
   return MIGRATIONS.filter(({ version }) => version > current);
 }
 
-export function foreignTables(server: DatabaseServer, names: readonly string[]): StoreError {
-  const remedy = 'give Akamu its own database';
-  const detail = {
-    problem: `${labelOf(server)} contains ${names.join(', ')} from another program`,
-    fix: remedy,
-  };
-  return new StoreError('foreign', detail);
+/** Whether these tables, which have our names, are ours. Throws if another program made them. */
+export function hasSchema(
+  server: DatabaseServer,
+  tables: readonly (readonly [name: string, comment: string])[],
+): boolean {
+  if (tables.length === 0) return false;
+  if (tables.some(([name, comment]) => name === 'migrations' && comment === SCHEMA_MARK))
+    return true;
+  const names = tables.map(([name]) => name).join(', ');
+  const problem = `${labelOf(server)} contains ${names} from another program`;
+  throw new StoreError('foreign', { problem, fix: 'give Akamu its own database' });
 }
 
 /** Node's TLS options for the mode; undefined without TLS. Throws StoreError for a bad file. */

@@ -57,6 +57,7 @@ export const LOCK_WAIT_SECS = 10;
 /** A step of a migration may have to build an index over everything. */
 export const MIGRATION_MS = 1_800_000;
 export const CONNECT_MS = 10_000;
+export const KEEP_ALIVE_MS = 10_000;
 /** The server closes a connection that is idle for this long, which releases its lock. */
 export const SILENCE_SECS = 120;
 /** Bytes of text that go into one statement; more are split, within the transaction. */
@@ -91,7 +92,7 @@ export function wasCutHere(owner: string): boolean {
 }
 
 /** Splits a list into chunks of at most `max` items and about one statement's worth of text. */
-export function chunk<T>(list: readonly T[], max: number, bytes: (item: T) => number): T[][] {
+export function chunk<T>(list: readonly T[], max: number, bytes = (_: T) => 0): T[][] {
   const parts: T[][] = [];
   let part: T[] = [];
   let size = 0;

@@ -16,7 +16,7 @@ import { OperatorError } from '../../operator-error.ts';
 import type { Progress } from '../../progress.ts';
 import { type CopiedRow, PAGE_RECORDS, type Source, UNFINISHED } from '../copy.ts';
 import { type Cell, type FoundRow, rowToRecord } from '../row.ts';
-import { type Store, StoreError } from '../store.ts';
+import { newerSchema, type Store, StoreError } from '../store.ts';
 import { appendChecksum, hasChecksum, matchesChecksum } from './backup-checksum.ts';
 import { RECORD_COLUMNS } from './conditions.ts';
 import { MIGRATIONS } from './schema.ts';
@@ -136,7 +136,10 @@ export async function readBackup<T>(file: string, use: (backup: Backup) => Promi
   using database = connectSqlite(file, BUSY_MS);
   const damage = findDamage(database);
   if (damage !== undefined) throw corrupted(damage);
-  requireKnownVersion(database, file);
+  const version = versionOf(database);
+  if (version > NEWEST_VERSION) {
+    throw newerSchema(file, version, NEWEST_VERSION, 'restore it with the version that wrote it');
+  }
   return await use(backupIn(database, file));
 }
 
@@ -196,16 +199,6 @@ function findDamage(database: SqliteConnection): string | undefined {
   } catch (error) {
     return errorMessage(error);
   }
-}
-
-function requireKnownVersion(database: SqliteConnection, file: string): void {
-  const version = versionOf(database);
-  if (version <= NEWEST_VERSION) return;
-  const detail = {
-    problem: `${file} has schema version ${version}, but this Akamu supports up to ${NEWEST_VERSION}`,
-    fix: 'restore it with the version that wrote it',
-  };
-  throw new StoreError('newer', detail);
 }
 
 function backupIn(database: SqliteConnection, file: string): Backup {

@@ -8,9 +8,10 @@ import { errorCode } from '../../../core/lib/errors.ts';
 import { toExplanation } from '../../../core/lib/explanation.ts';
 import { makeDurable } from '../../files/sync.ts';
 import { creating, directoryError } from '../../files/unwritable-directory.ts';
-import { type SqliteInfo, StoreError } from '../store.ts';
+import { lockedBy, newerSchema, type SqliteInfo, StoreError } from '../store.ts';
 import { RESTORE_REVOKED_TERMS } from './revoked-terms.ts';
 import { MIGRATIONS, type Migration } from './schema.ts';
+import { DEFAULT_BUSY_MS } from './session.ts';
 import {
   chooseDriver,
   connectSqlite,
@@ -46,7 +47,6 @@ export interface OpenDatabase {
   release(): void;
 }
 
-const DEFAULT_BUSY_MS = 5_000;
 // New ids are random, so few pages below the top index levels are read twice. 8 MiB performs as
 // well as 32, and the kernel caches the rest.
 const CACHE_KIB = 8_192;
@@ -117,13 +117,7 @@ export function migrate(
 ): void {
   const newest = migrations.at(-1)?.version ?? 0;
   const current = versionOf(database);
-  if (current > newest) {
-    const remedy = 'run the newer version, or restore a backup from before the upgrade';
-    throw new StoreError('newer', {
-      problem: `${file} has schema version ${current}, but this Akamu supports up to ${newest}`,
-      fix: remedy,
-    });
-  }
+  if (current > newest) throw newerSchema(file, current, newest);
   if (current === newest) return;
   database.exec('BEGIN IMMEDIATE');
   try {
@@ -206,12 +200,9 @@ function lock(path: string, connect: (file: string) => SqliteConnection): () => 
   } catch (error) {
     holder.close();
     if (!/locked/.test(String(error))) throw error;
-    const remedy = 'stop that process, or give this node its own [database] url';
-    throw new StoreError('locked', { problem: `${path} (lock: ${lockFile})`, fix: remedy });
+    throw lockedBy(path, `lock: ${lockFile}`);
   }
-  return () => {
-    holder.close();
-  };
+  return () => holder.close();
 }
 
 /** Whether a node has this database open. */

@@ -22,11 +22,6 @@ import type { PackedBatch } from './sqlite-database.ts';
 import type { SqliteOptions } from './sqlite-open.ts';
 import type { Request, WorkerFailure, WorkerStart } from './sqlite-worker.ts';
 
-interface Waiting {
-  readonly resolve: (answer: unknown) => void;
-  readonly reject: (error: StoreError) => void;
-}
-
 const WORKER = new URL('./sqlite-worker.ts', import.meta.url);
 
 /** Opens or creates the database `file`. Rejects with a `StoreError` that names the remedy. */
@@ -51,7 +46,7 @@ class SqliteStore extends BaseStore implements Store {
   readonly opened: Promise<unknown>;
   sqlite?: SqliteInfo;
   readonly #worker: Worker;
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: Omit<PromiseWithResolvers<unknown>, 'promise'>[] = [];
   #refusal: StoreError | undefined;
   /** Set while requests wait behind a commit that is not ready to be posted. */
   #backlog: Promise<void> | undefined;
