@@ -7,7 +7,7 @@ import type { Json } from '../lib/json.ts';
 import { isSumText } from './digest.ts';
 import type { Dot, Origin, RecordKey, StoredRecord } from './record.ts';
 import { isKindName, type Schema } from './schema.ts';
-import { count, id as isId, type Shape } from './shape.ts';
+import { count, flag, id as isId, type Shape } from './shape.ts';
 import { type Cells, cellsFromJson, cellsToJson, isWidth } from './sketch.ts';
 import {
   isOrigin,
