@@ -9,7 +9,7 @@ import { caOfChoice, defaultIssuerIn, hasDirectory, profilesIn } from './orders/
 import type { Call } from './request.ts';
 import { offeredRenewal } from './star/auto-renewal.ts';
 import { answer, type Outcome } from './web/answer.ts';
-import { problem } from './web/problem.ts';
+import { malformed } from './web/problem.ts';
 
 /** Runs a handler for the CA or profile in the URL. Throws if that has no directory. */
 export function scopedBy<C extends Call, O>(member: keyof Scope, run: (call: C) => O) {
@@ -22,7 +22,7 @@ export function scopedBy<C extends Call, O>(member: keyof Scope, run: (call: C) 
       ? `the directory of that profile is /acme/profile/${name}/directory`
       : 'check the directory URL';
     const detail = `there is no ${member === 'ca' ? 'CA' : member} "${name}"; ${fix}`;
-    throw problem('malformed', detail, { status: 404, syncWith: 'nobody' });
+    throw malformed(detail, { status: 404, syncWith: 'nobody' });
   };
 }
 

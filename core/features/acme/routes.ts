@@ -66,7 +66,7 @@ import {
   type Throttled,
 } from './web/answer.ts';
 import { noncesOf } from './web/nonce.ts';
-import { coverageOf, Problem, parseProblemType, problem } from './web/problem.ts';
+import { coverageOf, malformed, Problem, parseProblemType, problem } from './web/problem.ts';
 
 interface Route {
   readonly name: string;
@@ -244,7 +244,7 @@ function dispatch(tx: Transaction, input: ClientRequest): WebResponse | Wait {
   const [path = '', search = ''] = splitOnce(web.target, '?');
   const match = findRoute(path);
   try {
-    if (match === undefined) throw problem('malformed', 'not found', { status: 404 });
+    if (match === undefined) throw malformed('not found', { status: 404 });
     const elsewhere = gossip && relay(tx, gossip, input, match.route.isIdempotent);
     if (elsewhere?.kind === 'wait') return elsewhere;
     if (elsewhere?.kind === 'yours') return YOURS;
@@ -304,7 +304,7 @@ function runRoute(
   if (web.method === 'OPTIONS') return preflight(methods);
   if (!methods.includes(web.method)) {
     const allow = methods.join(', ');
-    throw problem('malformed', `${web.method} is not allowed here; use ${allow}`, {
+    throw malformed(`${web.method} is not allowed here; use ${allow}`, {
       status: 405,
       headers: { Allow: allow },
     });
@@ -338,13 +338,10 @@ function signedRequest(tx: Transaction, { web }: ClientRequest, signer: Signer):
 
 function checkPayload(route: Route, request: SignedRequest): void {
   if (route.payload === 'get' && request.payload !== undefined) {
-    throw problem('malformed', 'this resource requires POST-as-GET: the payload must be empty');
+    throw malformed('this resource requires POST-as-GET: the payload must be empty');
   }
   if (route.payload === 'post' && request.payload === undefined) {
-    throw problem(
-      'malformed',
-      'this resource requires a JSON object as its payload, not an empty payload',
-    );
+    throw malformed('this resource requires a JSON object as its payload, not an empty payload');
   }
 }
 

@@ -21,7 +21,7 @@ import { accountStatus, loadAuthorizations, orderSpec, orderStatus } from '../re
 import { type AccountCall, requireValid, type SignedCall, type WithPayload } from '../request.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { optionalBoolean, optionalMember } from '../web/payload-members.ts';
-import { problem, STALE } from '../web/problem.ts';
+import { malformed, problem, STALE } from '../web/problem.ts';
 import { accountUrl } from './account-url.ts';
 import { bindExternalAccount } from './external-account.ts';
 import { accountIdsFor, accountOfKey } from './key-holder.ts';
@@ -180,7 +180,7 @@ function accountBody(tx: Transaction, policy: Policy, account: Draft): JsonObjec
 function readContacts(payload: JsonObject): string[] {
   const contact = optionalMember(payload, 'contact') ?? [];
   if (!Array.isArray(contact) || !contact.every((entry) => typeof entry === 'string')) {
-    throw problem('malformed', '"contact" must be an array of strings');
+    throw malformed('"contact" must be an array of strings');
   }
   if (contact.length > ACME_LIMITS.contacts) {
     throw problem('invalidContact', `an account can have at most ${ACME_LIMITS.contacts} contacts`);

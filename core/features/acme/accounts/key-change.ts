@@ -13,7 +13,7 @@ import type { AccountCall } from '../request.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { parseInnerKeyChange, parsePayload, verifyJws } from '../web/jws.ts';
 import { stringMember } from '../web/payload-members.ts';
-import { problem, STALE } from '../web/problem.ts';
+import { malformed, problem, STALE } from '../web/problem.ts';
 import { accountUrl, parseAccountId } from './account-url.ts';
 import { accountOfKey } from './key-holder.ts';
 
@@ -31,26 +31,23 @@ export function changeKey(call: AccountCall): Outcome {
   if (isKeyHeld(tx, key.spkiHash)) throw new HeldProblem('the new key');
   const payload = parsePayload(inner);
   if (parseAccountId(stringMember(payload, 'account') ?? '') !== account.id) {
-    throw problem(
-      'malformed',
-      '"account" in the inner payload must match the account URL in "kid"',
-    );
+    throw malformed('"account" in the inner payload must match the account URL in "kid"');
   }
   const old = tx.primitives.readKey(payload['oldKey']);
   if (!old.ok || old.value.thumbprint !== accountKey(account).thumbprint) {
-    throw problem('malformed', '"oldKey" is not the account\'s current key', STALE);
+    throw malformed('"oldKey" is not the account\'s current key', STALE);
   }
   const holder = accountOfKey(tx, key.thumbprint);
   if (holder.account !== undefined) {
     tx.acknowledge(holder.account);
     const holderText = holder.account.id === account.id ? 'this account' : 'another account';
-    throw problem('malformed', `${holderText} already uses this key`, {
+    throw malformed(`${holderText} already uses this key`, {
       status: 409,
       headers: { Location: accountUrl(policy, holder.account.id) },
     });
   }
   if (holder.former !== undefined && holder.former.id !== account.id) {
-    throw problem('malformed', 'this key was replaced by an earlier key change; use a new key', {
+    throw malformed('this key was replaced by an earlier key change; use a new key', {
       status: 409,
     });
   }

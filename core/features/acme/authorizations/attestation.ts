@@ -24,7 +24,7 @@ import {
 } from '../records/records.ts';
 import type { AccountCall } from '../request.ts';
 import { stringMember } from '../web/payload-members.ts';
-import { errorObject, problem } from '../web/problem.ts';
+import { errorObject, malformed, problem } from '../web/problem.ts';
 
 const TYPE = 'device-attest-01';
 
@@ -116,11 +116,11 @@ function attestationObject(text: string | undefined): Uint8Array {
   if (text === undefined) {
     const detail =
       'the device-attest-01 response must include the device\'s attestation in "attObj"';
-    throw problem('malformed', detail);
+    throw malformed(detail);
   }
   const tooLong = `"attObj" is longer than ${ACME_LIMITS.attestationLength} characters`;
-  if (text.length > ACME_LIMITS.attestationLength) throw problem('malformed', tooLong);
+  if (text.length > ACME_LIMITS.attestationLength) throw malformed(tooLong);
   const bytes = fromBase64Url(text);
   if (bytes !== undefined) return bytes;
-  throw problem('malformed', '"attObj" is not unpadded base64url');
+  throw malformed('"attObj" is not unpadded base64url');
 }

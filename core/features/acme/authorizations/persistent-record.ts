@@ -29,7 +29,7 @@ import {
   orderSpec,
 } from '../records/records.ts';
 import { optionalString } from '../web/payload-members.ts';
-import { problem } from '../web/problem.ts';
+import { malformed, problem } from '../web/problem.ts';
 import { ancestorOf } from './subdomain.ts';
 
 /** §3.1: clients reject longer lists. */
@@ -83,10 +83,10 @@ export function chosenDomain(
       `${publishHint(identifier.value)}`;
     throw problem('unauthorized', detail);
   }
-  if (text !== domain) throw problem('malformed', `"ancestorDomain" must be "${domain}"`);
+  if (text !== domain) throw malformed(`"ancestorDomain" must be "${domain}"`);
   if ((domain ?? identifier.value).length > MAX_DOMAIN) {
     const detail = 'the name is too long to have its own TXT record; send "ancestorDomain"';
-    throw problem('malformed', detail);
+    throw malformed(detail);
   }
   return domain;
 }
@@ -94,10 +94,7 @@ export function chosenDomain(
 /** §4: the first choice is final. */
 export function requireSameDomain(authorization: Draft, domain: string | undefined): void {
   if (recordedAncestor(authorization) === domain) return;
-  throw problem(
-    'malformed',
-    'this challenge was already answered with a different "ancestorDomain"',
-  );
+  throw malformed('this challenge was already answered with a different "ancestorDomain"');
 }
 
 export function wantedRecord(policy: Policy, authorization: Draft, account: Draft): WantedRecord {

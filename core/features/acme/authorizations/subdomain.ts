@@ -13,7 +13,7 @@ import { isForDomains } from '../contract/validation.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import type { Policy } from '../policy.ts';
 import { optionalBoolean, optionalString } from '../web/payload-members.ts';
-import { problem } from '../web/problem.ts';
+import { malformed } from '../web/problem.ts';
 
 /** An authorization that would cover a name: its `nameKey` and its identifier's value. */
 export interface Cover {
@@ -66,7 +66,7 @@ export function ancestorOf(policy: Policy, entry: Json, name: Identifier): strin
     const detail =
       `"ancestorDomain" is "${text.slice(0, 260)}", ` +
       `which is not a parent domain of "${name.value}"`;
-    throw problem('malformed', detail);
+    throw malformed(detail);
   }
   return offersSubdomains(policy) && !isWildcard(name) ? domain : undefined;
 }

@@ -9,7 +9,7 @@ import { type CaPolicy, caById, defaultCa, issuingCa } from '../../ca/policy.ts'
 import type { Policy } from '../policy.ts';
 import type { Call } from '../request.ts';
 import { answer, type Outcome } from '../web/answer.ts';
-import { problem } from '../web/problem.ts';
+import { malformed, problem } from '../web/problem.ts';
 
 export type CaCall = Pick<Call, 'ids'> & { readonly policy: Pick<Policy, 'cas'> };
 
@@ -19,7 +19,7 @@ export function requestedCa({ policy, ids }: CaCall): CaPolicy {
   if (ca !== undefined) return ca;
   // CAs come from the config file, but their later keys (`CA.TAG`) are replicated.
   const mayBeNewKey = caById(policy, ids[0]!.split('.', 1)[0]!) !== undefined;
-  throw problem('malformed', 'CA not found', {
+  throw malformed('CA not found', {
     status: 404,
     syncWith: mayBeNewKey ? 'all but long-unreachable' : 'nobody',
   });
@@ -65,7 +65,7 @@ export function rootList(call: CaCall): Outcome {
   const { rootListDer } = rootOwner(call);
   if (rootListDer === undefined) {
     const detail = 'this CA has no root CRL';
-    throw problem('malformed', detail, { status: 404, syncWith: 'nobody' });
+    throw malformed(detail, { status: 404, syncWith: 'nobody' });
   }
   return current(fromBase64(rootListDer)!, 'application/pkix-crl');
 }

@@ -20,7 +20,7 @@ import {
 import type { Revocation } from '../records/serial-entry.ts';
 import type { Call } from '../request.ts';
 import { answer, type Outcome } from '../web/answer.ts';
-import { problem } from '../web/problem.ts';
+import { malformed } from '../web/problem.ts';
 import { requestedCa } from './ca-certificates.ts';
 import { revocationReason } from './compromise.ts';
 
@@ -46,7 +46,7 @@ export function certificateStatus(call: Call): Outcome {
     return answer(200, { headers, body });
   }
   if (spec === undefined)
-    throw problem('malformed', 'this certificate is unknown', { status: 404, syncWith: 'all' });
+    throw malformed('this certificate is unknown', { status: 404, syncWith: 'all' });
   const body = { status: 'good', since: formatTime(spec.notBeforeMs), expires };
   return answer(200, { headers, body });
 }

@@ -32,7 +32,7 @@ import { SERVER } from '../records/server-account.ts';
 import type { AccountCall, SignedCall, WithPayload } from '../request.ts';
 import { answer, busyAnswer, type Outcome } from '../web/answer.ts';
 import { derMember, optionalMember, stringMember } from '../web/payload-members.ts';
-import { problem, STALE } from '../web/problem.ts';
+import { malformed, problem, STALE } from '../web/problem.ts';
 import { openedCa } from './ca-certificates.ts';
 import { isCompromised, reportCompromise } from './compromise.ts';
 import { missingCrl } from './missing-crl.ts';
@@ -66,7 +66,7 @@ export function revokeCertificate(call: WithPayload<SignedCall>): Outcome {
   const { payload } = signed;
   const text = stringMember(payload, 'certificate');
   if (text === undefined)
-    throw problem('malformed', '"certificate" must be the DER certificate in unpadded base64url');
+    throw malformed('"certificate" must be the DER certificate in unpadded base64url');
   const certificate = findCertificate(tx, derMember(text, 'certificate'));
   const authority = authorityOver(call, certificate);
   if (certificateSpec(certificate).renewalOf !== undefined) {
@@ -148,7 +148,7 @@ export function storeWithoutOrder(
 function download({ tx, policy, signed, ids }: AccountCall, form: Form): Outcome {
   const certificate = issuedCertificate(tx, ids[0]!);
   if (certificate === undefined) {
-    throw problem('malformed', 'certificate not found', { status: 404 });
+    throw malformed('certificate not found', { status: 404 });
   }
   const { account, order } = certificateSpec(certificate);
   if (account !== signed.account.id) {
@@ -185,8 +185,7 @@ function issuerOf(policy: Policy, certificate: Draft): CaPolicy {
 
 function findCertificate(tx: Transaction, der: Uint8Array): Draft {
   const reading = tx.primitives.readCertificate(der);
-  if (!reading.ok)
-    throw problem('malformed', `"certificate" is not a valid certificate: ${reading.reason}`);
+  if (!reading.ok) throw malformed(`"certificate" is not a valid certificate: ${reading.reason}`);
   const found = issuedCertificate(tx, reading.value.serial);
   // Two nodes may have signed it, and the client may have the signature that the merge dropped.
   if (found === undefined || !matchesSpec(certificateSpec(found), reading.value)) {
@@ -194,7 +193,7 @@ function findCertificate(tx: Transaction, der: Uint8Array): Draft {
     const extras = { status: 404, syncWith: 'all' } as const;
     const detail =
       'this certificate is unknown; if this CA signed it, an administrator can revoke it with: akamu revoke FILE';
-    throw problem('malformed', detail, extras);
+    throw malformed(detail, extras);
   }
   return found;
 }

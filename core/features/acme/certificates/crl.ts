@@ -29,11 +29,9 @@ import { CRL } from '../records/kinds.ts';
 import type { Call } from '../request.ts';
 import { crlsOf } from '../state.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
-import { problem } from '../web/problem.ts';
+import { problem, RETRY_SOON } from '../web/problem.ts';
 import { requestedCa } from './ca-certificates.ts';
 import type { CrlCache } from './crl-cache.ts';
-
-const UNAVAILABLE = { status: 503, headers: { 'Retry-After': String(ACME_LIMITS.retryAfterSecs) } };
 
 /** By CA, the number of the CRL that a request waits for. */
 const waitingOf = slot((_: Memory) => new Map<string, number>());
@@ -99,13 +97,13 @@ function freshCrl(
   if (tx.memory.waited ? hasOutage(tx.node, ca.id) : isBackingOff(tx.node, ca.id)) {
     const last = lists.lastSigned(ca.id);
     if (last?.der === undefined || wallMs < last.thisUpdateMs || last.nextUpdateMs <= wallMs) {
-      throw problem('serverInternal', 'the CRL cannot be signed right now', UNAVAILABLE);
+      throw problem('serverInternal', 'the CRL cannot be signed right now', RETRY_SOON);
     }
     tx.mark('the last CRL was served without a signer');
     return { number: last.number, der: last.der };
   }
   if (tx.memory.waited) {
-    throw problem('serverInternal', 'the CRL is not ready yet', UNAVAILABLE);
+    throw problem('serverInternal', 'the CRL is not ready yet', RETRY_SOON);
   }
   return undefined;
 }

@@ -14,7 +14,7 @@ import { recallOf } from '../records/recall.ts';
 import { certificateSpec, certificateStanding, issuedCertificate } from '../records/records.ts';
 import type { Call } from '../request.ts';
 import { answer, type Outcome } from '../web/answer.ts';
-import { problem } from '../web/problem.ts';
+import { malformed, problem } from '../web/problem.ts';
 import { openedCa } from './ca-certificates.ts';
 
 /** A key identifier of up to 64 bytes, if the certificate has one, and a serial number of up to 21. */
@@ -25,7 +25,7 @@ const SECOND_MS = 1000;
 export function renewalInformation({ tx, policy, ids }: Call): Outcome {
   const certificate = findByRenewalId(tx, policy, ids[0]!);
   if (certificate === undefined) {
-    throw problem('malformed', 'certificate not found', { status: 404 });
+    throw malformed('certificate not found', { status: 404 });
   }
   const { startMs, endMs } = suggestedWindow(policy, certificate, tx.now.wallMs);
   const { renewalRetryAfterSecs } = policy;
@@ -55,7 +55,7 @@ export function replacedCertificate(
   const certificate = findByRenewalId(tx, policy, id);
   if (certificate === undefined) {
     if (!RENEWAL_ID.test(id)) {
-      throw problem('malformed', '"replaces" does not identify a certificate');
+      throw malformed('"replaces" does not identify a certificate');
     }
     tx.trySync('a refusal');
     return undefined;

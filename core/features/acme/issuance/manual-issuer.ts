@@ -15,7 +15,7 @@ import { holderOf } from '../records/certificate-holder.ts';
 import { enrollmentOf } from '../records/enrolled.ts';
 import { CERTIFICATE } from '../records/kinds.ts';
 import { type CertificateSpec, certificateSpec, issuedCertificate } from '../records/records.ts';
-import { problem } from '../web/problem.ts';
+import { malformed, problem } from '../web/problem.ts';
 import { requireDirectIssuer } from './direct.ts';
 import { MANUAL_ACCOUNT } from './issue.ts';
 
@@ -42,7 +42,7 @@ export function manualIssuer(tx: Transaction, request: IssuerRequest): ManualIss
   const id = request.ca ?? (profile === undefined ? defaultCaId(tx, cas, renewed) : undefined);
   const scope = id === undefined ? undefined : { ca: id };
   if (scope && !(hasDirectory(policy, scope) && isWithin(cas, scope.ca))) {
-    throw problem('malformed', {
+    throw malformed({
       problem: `the CA "${id}" does not exist`,
       fix: 'check its ID with akamu ca show',
     });
@@ -71,22 +71,22 @@ export function renewedCertificate(
       fix: 'check the serial number with',
       command: 'akamu cert list',
     };
-    throw problem('malformed', detail, { status: 404 });
+    throw malformed(detail, { status: 404 });
   }
   if (CERTIFICATE.read(certificate, 'status') === 'revoked') {
     const fix = 'if its holder should have a new one, use akamu cert create or akamu cert sign';
-    throw problem('malformed', {
+    throw malformed({
       problem: 'the certificate is revoked, so it cannot be renewed',
       fix,
     });
   }
   if (enrollmentOf(certificate) === 'login') {
     const fix = 'ask them to log in again';
-    throw problem('malformed', { problem: 'a person got this certificate by logging in', fix });
+    throw malformed({ problem: 'a person got this certificate by logging in', fix });
   }
   const spec = certificateSpec(certificate);
   if (holderOf(spec.der).isCa) {
-    throw problem('malformed', {
+    throw malformed({
       problem: 'this is the certificate of a CA',
       fix: 'renew it with',
       command: 'akamu ca sign CSR',

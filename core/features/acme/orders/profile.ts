@@ -17,7 +17,7 @@ import type { Policy } from '../policy.ts';
 import { workloadOf } from '../records/enrolled.ts';
 import { eabRecordOf, type RecordSource } from '../records/records.ts';
 import type { Call } from '../request.ts';
-import { type Problem, problem } from '../web/problem.ts';
+import { malformed, type Problem, problem } from '../web/problem.ts';
 import { allowedAccountsOf, imposedProfile } from './rules.ts';
 
 /** The maximum number of profile names in an error message. */
@@ -113,7 +113,7 @@ export function chosenIssuer(
   requested: string | undefined,
 ): Issuer {
   const { tx, policy, scope = {} } = call;
-  if (!takesOrders(policy, scope)) throw problem('malformed', notIssuing(scope), { status: 403 });
+  if (!takesOrders(policy, scope)) throw malformed(notIssuing(scope), { status: 403 });
   const imposed = imposedProfile(policy, account, eabRecordOf(tx, account), requested);
   const name = imposed ?? requested;
   const ca = name === undefined ? defaultIssuerIn(policy, scope) : undefined;

@@ -5,7 +5,7 @@
 import { fromBase64Url } from '../../../lib/bytes.ts';
 import type { Json, JsonObject } from '../../../lib/json.ts';
 import { parseTime } from '../../../lib/time.ts';
-import { problem } from './problem.ts';
+import { malformed, problem } from './problem.ts';
 
 /** The zero of Go's time.Time and of .NET's DateTime. */
 const ZERO_TIME = /^0001-01-01T00:00:00/;
@@ -26,13 +26,13 @@ export function optionalString(payload: JsonObject, name: string): string | unde
 export function stringMember(payload: JsonObject, name: string): string | undefined {
   const value = payload[name];
   if (value === undefined || typeof value === 'string') return value;
-  throw problem('malformed', `"${name}" must be a string`);
+  throw malformed(`"${name}" must be a string`);
 }
 
 export function optionalBoolean(payload: JsonObject, name: string): boolean | undefined {
   const value = optionalMember(payload, name);
   if (value === undefined || typeof value === 'boolean') return value;
-  throw problem('malformed', `"${name}" must be true or false`);
+  throw malformed(`"${name}" must be true or false`);
 }
 
 /** Unix milliseconds. */
@@ -40,7 +40,7 @@ export function optionalTime(payload: JsonObject, name: string): number | undefi
   const text = optionalString(payload, name);
   if (text === undefined) return undefined;
   const ms = parseTime(text);
-  if (ms === undefined) throw problem('malformed', `"${name}" is not an RFC 3339 time`);
+  if (ms === undefined) throw malformed(`"${name}" is not an RFC 3339 time`);
   return ms;
 }
 
@@ -53,7 +53,7 @@ export function derMember(text: string, name: 'csr' | 'certificate'): Uint8Array
     throw problem(type, `"${name}" is PEM; send the DER inside it, in unpadded base64url`);
   }
   if (der !== undefined) return der;
-  throw problem('malformed', `"${name}" must be DER in unpadded base64url`);
+  throw malformed(`"${name}" must be DER in unpadded base64url`);
 }
 
 function isEmpty(value: Json | undefined): boolean {

@@ -7,6 +7,7 @@ import { type Explained, ExplainedError } from '../../../lib/explanation.ts';
 import { type Json, type JsonObject, toStorable } from '../../../lib/json.ts';
 import type { Identifier } from '../../../lib/names/identifier.ts';
 import type { Relayed } from '../../../lib/web.ts';
+import { ACME_LIMITS } from '../limits.ts';
 
 const URN = 'urn:ietf:params:acme:error:';
 
@@ -63,6 +64,12 @@ export interface ProblemExtras {
 /** For errors that may be due to a recent write on another node, even one that just crashed. */
 export const STALE: ProblemExtras = { syncWith: 'all but long-unreachable' };
 
+/** For errors that are likely to be over in a moment. */
+export const RETRY_SOON: ProblemExtras = {
+  status: 503,
+  headers: { 'Retry-After': String(ACME_LIMITS.retryAfterSecs) },
+};
+
 /**
  * The detail of a 404 for an authorization that exists, but has no such challenge. Part of the
  * protocol: released nodes recognize a forwarded response by this text.
@@ -99,13 +106,13 @@ export function coverageOf({ type, status, extras }: Problem): Coverage | 'nobod
   return extras.syncWith ?? (isUnknown ? 'all but long-unreachable' : 'nobody');
 }
 
-/** Creates a Problem to throw: `throw problem('malformed', 'the payload is not JSON')`. */
+/** Creates a Problem to throw: `throw problem('badCSR', 'the CSR is too large')`. */
 export function problem(type: ProblemType, detail: Explained, extras: ProblemExtras = {}): Problem {
   return new Problem(type, detail, extras);
 }
 
-export function malformed(detail: string): Problem {
-  return problem('malformed', detail);
+export function malformed(detail: Explained, extras?: ProblemExtras): Problem {
+  return problem('malformed', detail, extras);
 }
 
 export type ProblemDocument = JsonObject & { readonly type: string; readonly detail: string };
