@@ -13,7 +13,6 @@ import {
   sameVector,
   type VersionVector,
   vectorToJson,
-  withDifferences,
 } from './version-vector.ts';
 
 const BASE: VersionVector = new Map(
@@ -78,8 +77,8 @@ test('operations on two vectors do not depend on their layers', async () => {
       const gained = [...c].filter(([origin, seq]) => seq > (d.get(origin) ?? 0));
       assert.equal(entriesOf(entriesAhead(a, b)), entriesOf(new Map(gained)));
       const but = differences(a, b, 1000)!;
-      assert.ok(sameVector(withDifferences(b, but), c));
-      assert.equal(vectorToJson(withDifferences(b, but)), vectorToJson(c));
+      assert.ok(sameVector(withEntries(b, but), c));
+      assert.equal(vectorToJson(withEntries(b, but)), vectorToJson(c));
       const origins = differingOrigins(a, b);
       if (origins !== undefined) for (const [origin] of but) assert.ok(origins.includes(origin));
       if (but.length > 0) assert.is(differences(a, b, but.length - 1), undefined);

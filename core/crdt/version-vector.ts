@@ -122,14 +122,6 @@ export function differences(
   return [...found].sort(([a], [b]) => compareText(a, b));
 }
 
-/** The inverse of `differences`. */
-export function withDifferences(
-  base: VersionVector,
-  differences: readonly Difference[],
-): VersionVector {
-  return withEntries(base, differences);
-}
-
 /** The wire form: `[[origin, seq], …]`, sorted by origin. */
 export function vectorToJson(vector: VersionVector): Json {
   let json = WRITTEN.get(vector);

@@ -27,12 +27,7 @@ import {
   rootList,
   rootPem,
 } from './certificates/ca-certificates.ts';
-import {
-  downloadAlternateChain,
-  downloadCertificate,
-  downloadFullChain,
-  revokeCertificate,
-} from './certificates/certificate.ts';
+import { download, revokeCertificate } from './certificates/certificate.ts';
 import { certificateStatus } from './certificates/certificate-status.ts';
 import { chainCrls, revocationList } from './certificates/crl.ts';
 import { renewalInformation } from './certificates/renewal.ts';
@@ -103,9 +98,11 @@ const ROUTES: readonly Route[] = [
   post('new-authz', 'acme/new-authz', 'account', newAuthorization),
   nonIdempotent(signed('authz', 'acme/authz/*', 'account', 'both', updateAuthorization)),
   signed('challenge', 'acme/chall/*/*', 'account', 'both', respondToChallenge),
-  signed('cert', 'acme/cert/*', 'account', 'get', downloadCertificate),
-  signed('cert-full', 'acme/cert/*/full', 'account', 'get', downloadFullChain),
-  signed('cert-alternate', 'acme/cert/*/alternate', 'account', 'get', downloadAlternateChain),
+  signed('cert', 'acme/cert/*', 'account', 'get', (call) => download(call, '')),
+  signed('cert-full', 'acme/cert/*/full', 'account', 'get', (call) => download(call, '/full')),
+  signed('cert-alternate', 'acme/cert/*/alternate', 'account', 'get', (call) =>
+    download(call, '/alternate'),
+  ),
   nonIdempotent(post('revoke-cert', 'acme/revoke-cert', 'either', revokeCertificate)),
   nonIdempotent(post('key-change', 'acme/key-change', 'account', changeKey)),
   open('renewal-info', 'acme/renewal-info/*', renewalInformation, 'records'),

@@ -6,6 +6,7 @@
 // the size of a message, never its meaning.
 
 import type { VectorDecoder, VectorEncoder } from '../../crdt/delta.ts';
+import { withEntries } from '../../crdt/overlay.ts';
 import {
   type Difference,
   differences,
@@ -14,7 +15,6 @@ import {
   type VersionVector,
   vectorFromJson,
   vectorToJson,
-  withDifferences,
 } from '../../crdt/version-vector.ts';
 import { assert } from '../../lib/assert.ts';
 import { putLatest } from '../../lib/bounded-map.ts';
@@ -267,7 +267,7 @@ function applyDiffCached(base: VersionVector, but: Diff): VersionVector {
   const text = JSON.stringify(but);
   const cached = DECODED.get(base);
   if (cached?.text === text) return cached.vector;
-  const vector = withDifferences(base, but);
+  const vector = withEntries(base, but);
   DECODED.set(base, { text, vector });
   return vector;
 }

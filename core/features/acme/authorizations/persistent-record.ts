@@ -80,7 +80,7 @@ export function chosenDomain(
   if (text !== undefined && domain === undefined) {
     const detail =
       "this CA does not accept a parent domain's record for its subdomains; " +
-      `${publishHint(identifier.value)}`;
+      `publish the record at _validation-persist.${identifier.value}`;
     throw problem('unauthorized', detail);
   }
   if (text !== domain) throw malformed(`"ancestorDomain" must be "${domain}"`);
@@ -165,8 +165,4 @@ function recordedAncestor({ fields }: Draft): string | undefined {
 
 function formerKeys({ fields }: Draft): readonly string[] {
   return ACCOUNT.read({ fields }, 'keys') ?? [];
-}
-
-function publishHint(name: string): string {
-  return `publish the record at _validation-persist.${name}`;
 }

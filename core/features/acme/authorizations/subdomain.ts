@@ -48,9 +48,8 @@ export function domainKey(domain: string): string {
 
 /** §4.2: whether a pre-authorization is to cover subdomains. */
 export function wantsSubdomains(policy: Policy, identifier: Json | undefined): boolean {
-  return optionalBoolean(identifier as JsonObject, 'subdomainAuthAllowed') === true
-    ? offersSubdomains(policy)
-    : false;
+  const isWanted = optionalBoolean(identifier as JsonObject, 'subdomainAuthAllowed') === true;
+  return isWanted && offersSubdomains(policy);
 }
 
 /**

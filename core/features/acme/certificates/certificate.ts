@@ -37,28 +37,16 @@ import { openedCa } from './ca-certificates.ts';
 import { isCompromised, reportCompromise } from './compromise.ts';
 import { missingCrl } from './missing-crl.ts';
 
-/** The chains of a certificate, by the suffix of their URLs. Each links to the others (§7.4.2). */
+/**
+ * The chains of a certificate, by the suffix of their URLs: its intermediates, those to the CA's other
+ * root, and the first with the root at its end. Each links to the others (§7.4.2).
+ */
 const CHAINS = {
   '': (ca: CaPolicy) => ca.chainPem,
   '/alternate': (ca: CaPolicy) => ca.alternate?.chainPem,
   '/full': (ca: CaPolicy) => ca.fullChainPem,
 } as const;
 type Form = keyof typeof CHAINS;
-
-/** POST-as-GET cert/{serial}: leaf and intermediates. */
-export function downloadCertificate(call: AccountCall): Outcome {
-  return download(call, '');
-}
-
-/** POST-as-GET cert/{serial}/full: the same with the root at its end (`rel="alternate"`). */
-export function downloadFullChain(call: AccountCall): Outcome {
-  return download(call, '/full');
-}
-
-/** POST-as-GET cert/{serial}/alternate: the chain to the CA's other root. */
-export function downloadAlternateChain(call: AccountCall): Outcome {
-  return download(call, '/alternate');
-}
 
 /** POST revoke-cert. */
 export function revokeCertificate(call: WithPayload<SignedCall>): Outcome {
@@ -145,7 +133,8 @@ export function storeWithoutOrder(
   return names.map(({ value }) => value).join(',');
 }
 
-function download({ tx, policy, signed, ids }: AccountCall, form: Form): Outcome {
+/** POST-as-GET cert/{serial}: the leaf, followed by one of its chains. */
+export function download({ tx, policy, signed, ids }: AccountCall, form: Form): Outcome {
   const certificate = issuedCertificate(tx, ids[0]!);
   if (certificate === undefined) {
     throw malformed('certificate not found', { status: 404 });

@@ -25,8 +25,7 @@ export function compromiseKey(spkiHash: string): RecordKey {
 
 /** The error detail for a compromised key; undefined if the key may be used. */
 export function compromiseRefusal(tx: Transaction, spkiHash: string): string | undefined {
-  const { kind, id } = compromiseKey(spkiHash);
-  return tx.get(kind, id) === undefined ? undefined : explanationText(COMPROMISED);
+  return tx.get(COMPROMISED_KEY.name, spkiHash) && explanationText(COMPROMISED);
 }
 
 /** Records that a certificate's key is compromised. */

@@ -86,8 +86,7 @@ function knownMethod(type: Json | undefined): AttemptedType | undefined {
 }
 
 /** Whether CAA was checked recently, and for this CA. Older versions do not record the CA. */
-function isFresh(authorization: Draft | undefined, ca: string, nowMs: number): boolean {
-  if (authorization === undefined) return false;
+function isFresh(authorization: Draft, ca: string, nowMs: number): boolean {
   const atMs = Number(registerMember(authorization, 'validated', 'atMs') ?? 0);
   const isSameCa = registerMember(authorization, 'validated', 'ca') === ca;
   // A check that is dated far ahead is of unknown age.

@@ -33,7 +33,7 @@ export function aLabelError(label: string): string | undefined {
 /** Decodes Punycode (RFC 3492 §6.2); undefined if it is malformed. */
 function decode(encoded: string): string | undefined {
   const end = encoded.lastIndexOf('-');
-  const points = end > 0 ? Array.from(encoded.slice(0, end), codeOf) : [];
+  const points = end > 0 ? Array.from(encoded.slice(0, end), (each) => each.charCodeAt(0)) : [];
   let n = INITIAL_N;
   let i = 0;
   let bias = INITIAL_BIAS;
@@ -66,8 +66,4 @@ function adapt(delta: number, length: number, isFirst: boolean): number {
   let k = 0;
   for (; left > ((BASE - T_MIN) * T_MAX) >> 1; k += BASE) left = Math.floor(left / (BASE - T_MIN));
   return k + Math.floor(((BASE - T_MIN + 1) * left) / (left + SKEW));
-}
-
-function codeOf(character: string): number {
-  return character.charCodeAt(0);
 }
