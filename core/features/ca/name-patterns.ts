@@ -20,8 +20,7 @@ const VARIABLE = /^[()]|(?<!^\\)[*+?}]$/;
 const BEYOND_TOKENS = /\\[^\WdDsSwW]/;
 
 export function matchesPattern(patterns: readonly string[], { type, value }: Identifier): boolean {
-  const compiled = COMPILED.get(patterns) ?? patterns.map(compile);
-  COMPILED.set(patterns, compiled);
+  const compiled = COMPILED.getOrInsertComputed(patterns, () => patterns.map(compile));
   return compiled.some((pattern) => pattern.type === type && pattern.expression.test(value));
 }
 

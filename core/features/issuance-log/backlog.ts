@@ -52,11 +52,6 @@ export class Backlog {
 
   /** The oldest `count` names. */
   first(count: number): readonly string[] {
-    const found: string[] = [];
-    for (const serial of this.#serials) {
-      if (found.length === count) break;
-      found.push(serial);
-    }
-    return found;
+    return this.#serials.values().take(count).toArray();
   }
 }

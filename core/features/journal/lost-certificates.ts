@@ -46,17 +46,14 @@ export function findLostCertificates(
     if (serial === undefined) continue;
     const revocations = lostRevocations(entry, issuers.get(serial));
     if (revocations.length === 0) continue;
-    const lost = bySerial.get(serial) ?? { serial, revocations: [] };
-    bySerial.set(serial, lost);
+    const lost = bySerial.getOrInsert(serial, { serial, revocations: [] });
     for (const each of revocations) {
       if (lost.revocations.every(({ reason }) => reason !== each.reason))
         lost.revocations.push(each);
     }
     const { spki } = entry.fields;
     const keys = typeof spki === 'string' ? [entry, compromiseKey(spki)] : [entry];
-    for (const key of keys.map(keyText)) {
-      byEntry.getOrInsert(key, new Set()).add(lost);
-    }
+    for (const key of keys.map(keyText)) byEntry.getOrInsert(key, new Set()).add(lost);
   }
   return byEntry;
 }

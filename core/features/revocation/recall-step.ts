@@ -53,9 +53,8 @@ export function advanceRecalls(tx: Transaction, command: AdvanceCommand) {
 
 /** The node that ended a recall may have stopped before it had updated every certificate. */
 function finishEnded(tx: Transaction, certificates: readonly Draft[]): void {
-  for (const recall of new Set(certificates.map((one) => recallOf(one)!.id))) {
-    const serials = idsOf(certificates.filter((one) => recallOf(one)!.id === recall));
-    changeRecall(tx, { kind: 'end-recall', recall, serials }, `recall ${recall}`);
+  for (const [recall, group] of Map.groupBy(certificates, (one) => recallOf(one)!.id)) {
+    changeRecall(tx, { kind: 'end-recall', recall, serials: idsOf(group) }, `recall ${recall}`);
   }
 }
 

@@ -19,6 +19,7 @@ import { endKey, findEnd, isEnded, recallOf, recallStartMs } from '../acme/recor
 import { issuedCertificate } from '../acme/records/records.ts';
 import { audit } from './events.ts';
 import { isValid } from './replacement.ts';
+import { INVALID_REASON } from './revoke.ts';
 
 /** Certificates recalled by one command: one page, in one transaction. */
 export const RECALL_PAGE = 200;
@@ -89,13 +90,7 @@ function validate(command: RecallCommand): Refusal | undefined {
     );
   }
   if (command.kind === 'end-recall') return undefined;
-  if (!isRevocationReason(command.reason)) {
-    return refusal(
-      'invalid_request',
-      'invalid revocation reason',
-      'use 0 to 6, 9 or 10 (RFC 5280 §5.3.1)',
-    );
-  }
+  if (!isRevocationReason(command.reason)) return INVALID_REASON;
   const { explanationUrl: url } = command;
   // Clients display this, so it must be a URL and not arbitrary text (RFC 9773 §4.2).
   if (url === undefined || (/^https?:\/\/[\x21-\x7e]+$/.test(url) && url.length <= MAX_URL)) {

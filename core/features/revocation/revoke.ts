@@ -29,6 +29,12 @@ export interface RevokeCommand {
   readonly cas?: readonly string[];
 }
 
+export const INVALID_REASON = refusal(
+  'invalid_request',
+  'invalid revocation reason',
+  'use 0 to 6, 9 or 10 (RFC 5280 §5.3.1)',
+);
+
 export function revokeStored(tx: Transaction, command: RevokeCommand, by: string = LOCAL) {
   const { serial, reason = REVOCATION_REASONS.unspecified, recall, cas } = command;
   const invalid = invalidRevocation(serial, reason);
@@ -66,12 +72,5 @@ export function invalidRevocation(serial: string, reason: number) {
     const fix = 'use lowercase hex with an even number of digits and no colons';
     return refusal('invalid_request', 'invalid serial number', fix);
   }
-  if (!isRevocationReason(reason)) {
-    return refusal(
-      'invalid_request',
-      'invalid revocation reason',
-      'use 0 to 6, 9 or 10 (RFC 5280 §5.3.1)',
-    );
-  }
-  return undefined;
+  return isRevocationReason(reason) ? undefined : INVALID_REASON;
 }

@@ -32,7 +32,11 @@ export function newAccount(call: WithPayload<SignedCall>): Outcome {
   const { client } = call.web;
   const { payload, key } = signed;
   const holder = accountOfKey(tx, key.thumbprint);
-  if (holder.account !== undefined) return existing(tx, policy, holder.account);
+  if (holder.account !== undefined) {
+    // §7.3.6: the key of a deactivated account is not accepted for anything.
+    requireValid(tx, holder.account);
+    return accountAnswer(200, call, holder.account);
+  }
   if (optionalBoolean(payload, 'onlyReturnExisting') === true) {
     // Some clients check this before every registration, so do not wait for unreachable nodes.
     const detail = 'unknown account: no account exists for this key; register again';
@@ -66,23 +70,16 @@ export function newAccount(call: WithPayload<SignedCall>): Outcome {
     ...(eab !== undefined && { eab: first(at, { ...eab }) }),
   });
   audit(tx, { kind: 'account-created', account: id, kid: eab?.kid });
-  return answer(201, {
-    body: accountBody(tx, policy, tx.get('account', id)!),
-    location: accountUrl(policy, id),
-  });
+  return accountAnswer(201, call, tx.get('account', id)!);
 }
 
 /** POST account/{id} (§7.3.2, §7.3.6): update, deactivate or fetch (POST-as-GET). */
 export function updateAccount(call: AccountCall): Outcome {
-  const { tx, policy, signed, ids } = call;
+  const { tx, signed, ids } = call;
   const account = ownAccount(signed, ids[0]!);
   const { payload } = signed;
   if (payload !== undefined) change(call, account, payload);
-  const current = tx.get('account', account.id)!;
-  return answer(200, {
-    body: accountBody(tx, policy, current),
-    location: accountUrl(policy, account.id),
-  });
+  return accountAnswer(200, call, tx.get('account', account.id)!);
 }
 
 /** POST-as-GET account/{id}/orders (§7.1.2.1), a page at a time. */
@@ -115,15 +112,6 @@ export function listOrders({ tx, policy, signed, ids, query }: AccountCall): Out
 export function deactivate(tx: Transaction, account: Draft, actor: Actor): void {
   tx.put(ACCOUNT, account.id, { status: 'deactivated' });
   audit(tx, { kind: 'account-deactivated', account: account.id, ...actor });
-}
-
-function existing(tx: Transaction, policy: Policy, account: Draft): Outcome {
-  // §7.3.6: the key of a deactivated account is not accepted for anything.
-  requireValid(tx, account);
-  return answer(200, {
-    body: accountBody(tx, policy, account),
-    location: accountUrl(policy, account.id),
-  });
 }
 
 /** How many of these orders fit on a page, given that their authorizations must be loaded too. */
@@ -164,17 +152,18 @@ function change(call: AccountCall, account: Draft, payload: JsonObject): void {
   }
 }
 
-function accountBody(tx: Transaction, policy: Policy, account: Draft): JsonObject {
-  const { fields, id } = account;
+function accountAnswer(status: number, { tx, policy }: SignedCall, account: Draft): Outcome {
   tx.acknowledge(account);
   const binding = registerMember(account, 'eab', 'jws');
-  return {
+  const location = accountUrl(policy, account.id);
+  const body = {
     status: accountStatus(tx, account),
-    contact: ACCOUNT.read({ fields }, 'contact') ?? [],
-    ...(ACCOUNT.read({ fields }, 'terms') !== undefined && { termsOfServiceAgreed: true }),
+    contact: ACCOUNT.read(account, 'contact') ?? [],
+    ...(ACCOUNT.read(account, 'terms') !== undefined && { termsOfServiceAgreed: true }),
     ...(binding !== undefined && { externalAccountBinding: binding }),
-    orders: `${accountUrl(policy, id)}/orders`,
+    orders: `${location}/orders`,
   };
+  return answer(status, { body, location });
 }
 
 function readContacts(payload: JsonObject): string[] {

@@ -2,15 +2,13 @@
 // DNS name, `*.domain` for everything below a domain, or an IP address or network.
 // Invariant: no grant covers an email address or a device.
 
+import type { Reading } from '../../../lib/json.ts';
 import { type Identifier, readDnsName } from '../../../lib/names/identifier.ts';
 import { canonicalIp, ipToBytes, mappedIpv4 } from '../../../lib/names/ip-address.ts';
 import { covers, networkText, parseNetwork, withoutHost } from '../../../lib/names/ip-network.ts';
 
-type Reading =
-  { readonly ok: true; readonly value: string } | { readonly ok: false; readonly reason: string };
-
 /** Parses a grant that an operator typed, and returns its canonical form. */
-export function readGrant(text: string): Reading {
+export function readGrant(text: string): Reading<string> {
   const network = parseNetwork(text);
   if (network === undefined) {
     const name = readDnsName(text);
