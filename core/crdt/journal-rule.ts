@@ -36,11 +36,8 @@ export interface JournalRule {
 }
 
 /** The rule for a kind whose entries are parts of its records, and can be stored by themselves. */
-export function journaledAs(
-  noun: string,
-  entry: JournalRule['entry'] = ({ fields }) => fields,
-): JournalRule {
-  return { entry, reapply: (kept) => [{ ...kept, noun }] };
+export function journaledAs(noun: string): JournalRule {
+  return { entry: ({ fields }) => fields, reapply: (kept) => [{ ...kept, noun }] };
 }
 
 export function pickFields(fields: Fields, ...names: readonly string[]): Fields {

@@ -148,12 +148,7 @@ const YOURS: WebResponse = {
 };
 const NO_QUERY: ReadonlyMap<string, string> = new Map();
 /** The routes by segment count, which rules out most of them at once. */
-const BY_LENGTH: ReadonlyMap<number, readonly Route[]> = new Map(
-  ROUTES.map(({ path: { length } }) => [
-    length,
-    ROUTES.filter(({ path }) => path.length === length),
-  ]),
-);
+const BY_LENGTH = Map.groupBy(ROUTES, ({ path }) => path.length);
 
 /** Names of all routes, for metrics. */
 export const ROUTE_NAMES: readonly string[] = [...new Set(ROUTES.map(({ name }) => name)), 'none'];

@@ -88,7 +88,7 @@ export class RebuildDetector {
     return overdue;
   }
 
-  /** A node has restarted, so it may have taken the URL back from a node that came after it. */
+  /** A restarted node may have taken its URL back from a later one. Call it before `noteContact`. */
   noteRestart(node: string): void {
     const evidence = this.#evidence.get(node);
     if (evidence === undefined) return;

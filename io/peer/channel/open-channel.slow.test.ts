@@ -227,9 +227,7 @@ test('bytes and messages are counted', async () => {
   const before = [alice.stats(), bob.stats()] as const;
   const sent = await alice.sealSync(bob.node, 1, null);
   await bob.openSync(alice.node, sent.body);
-  assert.is(alice.stats().sealed, before[0].sealed + 1);
   assert.is(alice.stats().bytesOut, before[0].bytesOut + sent.body.length);
-  assert.is(bob.stats().opened, before[1].opened + 1);
   assert.is(bob.stats().bytesIn, before[1].bytesIn + sent.body.length);
 });
 

@@ -106,7 +106,7 @@ class ThreadedChannel implements Channel {
   readonly #introductions = new WeakMap<Handshake, readonly [string, Hello]>();
   /** Hashes of our latest handshake requests, except those that came back to this channel. */
   readonly #sentHandshakes = new Set<string>();
-  readonly #counts = { sealed: 0, opened: 0, bytesOut: 0, bytesIn: 0 };
+  readonly #counts = { bytesOut: 0, bytesIn: 0 };
   readonly #refused: { [name in RefusalName]: number };
 
   constructor(options: ChannelOptions) {
@@ -227,7 +227,7 @@ class ThreadedChannel implements Channel {
       requireSize(body, FAST_BYTES);
       const { content, due } = openFastRequest(this.#sessions, from, body);
       const request = { from, call: readFastCall(await this.#unpack(content)) };
-      this.#opened(body);
+      this.#counts.bytesIn += body.length;
       this.#dueFast.set(request, due);
       return request;
     });
@@ -249,7 +249,7 @@ class ThreadedChannel implements Channel {
       const content = openFastAnswer(due, body);
       this.#dueFast.delete(sent);
       const answer = await this.#unpack(content);
-      this.#opened(body);
+      this.#counts.bytesIn += body.length;
       return answer;
     });
   }
@@ -348,7 +348,7 @@ class ThreadedChannel implements Channel {
     const proves = (secret: string) => hasProof(this.#proofKeys.get(secret)!, { header, packed });
     this.#sessions.acceptSealed(expected, { header, proves }, url);
     const json = await this.#unpackJson(packed);
-    this.#opened(body);
+    this.#counts.bytesIn += body.length;
     return { header, json };
   }
 
@@ -385,14 +385,8 @@ class ThreadedChannel implements Channel {
 
   #sealed(body: Uint8Array, maxBytes: number): Uint8Array {
     requireSize(body, maxBytes);
-    this.#counts.sealed += 1;
     this.#counts.bytesOut += body.length;
     return body;
-  }
-
-  #opened(body: Uint8Array): void {
-    this.#counts.opened += 1;
-    this.#counts.bytesIn += body.length;
   }
 
   async #counted<T>(work: () => Promise<T>): Promise<T> {

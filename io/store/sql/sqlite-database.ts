@@ -84,7 +84,6 @@ export class SqliteDatabase {
 
   /** `keys` alternates kinds and ids. Returns a row or undefined for each pair. */
   load(keys: readonly string[]): (FoundRow | undefined)[] {
-    this.#requireHealthy();
     const get = this.#statement(`SELECT ${RECORD_COLUMNS} FROM records WHERE kind = ? AND id = ?`);
     const found: (FoundRow | undefined)[] = [];
     for (let at = 0; at < keys.length; at += 2) {
@@ -94,13 +93,11 @@ export class SqliteDatabase {
   }
 
   select(selection: Selection): FoundRow[] {
-    this.#requireHealthy();
     const { sql, parameters } = selectionQuery(selection);
     return this.#statement(sql).all(...parameters) as FoundRow[];
   }
 
   after(origin: string, seq: number, limit: number): FoundRow[] {
-    this.#requireHealthy();
     return this.#statement(AFTER).all(origin, seq, limit) as FoundRow[];
   }
 
@@ -118,12 +115,10 @@ export class SqliteDatabase {
   }
 
   meta(): [key: string, value: string][] {
-    this.#requireHealthy();
     return this.#statement('SELECT key, value FROM meta').all() as [string, string][];
   }
 
   check(): void {
-    this.#requireHealthy();
     this.#statement('SELECT count(*) FROM migrations').get();
   }
 
@@ -176,6 +171,7 @@ export class SqliteDatabase {
   }
 
   #statement(sql: string): SqliteStatement {
+    this.#requireHealthy();
     return this.#statements.getOrInsertComputed(sql, () => this.#opened.database.prepare(sql));
   }
 
