@@ -52,7 +52,8 @@ export class PeerClient {
   #addresses: Addresses = {};
 
   constructor(tls: ClientTls = hostTls, connections: number = CONNECTIONS) {
-    const { Agent, buildConnector } = loadUndici();
+    // undici is slow to load, and a single node does not need it.
+    const { Agent, buildConnector }: typeof import('undici') = requirePackage('undici');
     // Each connection adds a listener.
     setMaxListeners(0, this.#closing.signal);
     const limits = { timeout: CONNECT_MS, signal: this.#closing.signal };
@@ -125,11 +126,6 @@ export class NoAnswer extends Error {
 
 export function timedOut(timeoutMs: number): string {
   return `timed out after ${Math.ceil(timeoutMs / 1000)} s`;
-}
-
-/** undici is slow to load, and a single node does not need it. */
-function loadUndici(): typeof import('undici') {
-  return requirePackage('undici');
 }
 
 /** The base URL may include a path, which lets a proxy route to several nodes. */

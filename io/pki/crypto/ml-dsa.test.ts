@@ -2,16 +2,16 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ML_DSA, type MlDsaKind, signMlDsa, verifyMlDsa } from './ml-dsa.ts';
+import { type MlDsaKind, mlDsa, signMlDsa, verifyMlDsa } from './ml-dsa.ts';
 
 const verifyByNoble: typeof verifyMlDsa = (kind, publicKey, data, signature) =>
-  ML_DSA[kind].verify(signature, data, publicKey);
+  mlDsa(kind).verify(signature, data, publicKey);
 const VERIFIERS = [verifyMlDsa, verifyByNoble];
 const DATA = new TextEncoder().encode('hello');
 
 for (const kind of Object.keys(ML_DSA) as MlDsaKind[]) {
-  const { publicKey, secretKey } = ML_DSA[kind].keygen(new Uint8Array(32).fill(3));
-  const signature = ML_DSA[kind].sign(DATA, secretKey, { extraEntropy: false });
+  const { publicKey, secretKey } = mlDsa(kind).keygen(new Uint8Array(32).fill(3));
+  const signature = mlDsa(kind).sign(DATA, secretKey, { extraEntropy: false });
 
   test(`FIPS 204 §6.2: external hashing gives the same ${kind} signature`, () => {
     assert.equal(signMlDsa(kind, secretKey, DATA), signature);

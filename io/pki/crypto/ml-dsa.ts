@@ -2,24 +2,16 @@
 // Key generation and signing use noble, because Node.js cannot sign deterministically.
 
 import { createHash, createPublicKey, verify } from 'node:crypto';
-import type { ml_dsa44 } from '@noble/post-quantum/ml-dsa.js';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { noble } from './noble.ts';
 
 export type MlDsaKind = 'ml-dsa-44' | 'ml-dsa-65' | 'ml-dsa-87';
 
-/** Parameter sets (FIPS 204 §4) by kind of key. */
-export const ML_DSA: { readonly [kind in MlDsaKind]: typeof ml_dsa44 } = {
-  get 'ml-dsa-44'() {
-    return noble('post-quantum/ml-dsa').ml_dsa44;
-  },
-  get 'ml-dsa-65'() {
-    return noble('post-quantum/ml-dsa').ml_dsa65;
-  },
-  get 'ml-dsa-87'() {
-    return noble('post-quantum/ml-dsa').ml_dsa87;
-  },
-};
+/** The parameter set (FIPS 204 §4) of a kind of key. */
+export function mlDsa(kind: MlDsaKind) {
+  const { ml_dsa44, ml_dsa65, ml_dsa87 } = noble('post-quantum/ml-dsa');
+  return { 'ml-dsa-44': ml_dsa44, 'ml-dsa-65': ml_dsa65, 'ml-dsa-87': ml_dsa87 }[kind];
+}
 
 /** `publicKey` is raw and of the right length, the context string empty. */
 export function verifyMlDsa(
@@ -44,5 +36,5 @@ export function signMlDsa(kind: MlDsaKind, secretKey: Uint8Array, message: Uint8
     .update(Uint8Array.of(0, 0))
     .update(message)
     .digest();
-  return ML_DSA[kind].internal.sign(mu, secretKey, { externalMu: true, extraEntropy: false });
+  return mlDsa(kind).internal.sign(mu, secretKey, { externalMu: true, extraEntropy: false });
 }

@@ -3,7 +3,7 @@
 // Invariant: when both are present, the seed and the expanded key must match (RFC 9881 §8.2).
 
 import { equalBytes } from '../../../core/lib/bytes.ts';
-import { ML_DSA, type MlDsaKind } from '../crypto/ml-dsa.ts';
+import { type MlDsaKind, mlDsa } from '../crypto/ml-dsa.ts';
 import { contextTag, encode, integer, octetString, sequence, TAG } from '../der.ts';
 import { DerReader, readSequence } from '../der-reader.ts';
 import { keyAlgorithm, kindOfAlgorithm } from './public-key.ts';
@@ -21,7 +21,7 @@ export interface MlDsaKey {
 
 /** The key pair of a 32-byte seed. */
 export function mlDsaKeyOfSeed(kind: MlDsaKind, seed: Uint8Array): MlDsaKey {
-  const { secretKey, publicKey } = ML_DSA[kind].keygen(seed);
+  const { secretKey, publicKey } = mlDsa(kind).keygen(seed);
   return { kind, seed, expanded: secretKey, publicKey };
 }
 
@@ -81,10 +81,10 @@ function keyOfSeed(kind: MlDsaKind, seed: Uint8Array): MlDsaKey {
 }
 
 function keyOfExpanded(kind: MlDsaKind, expanded: Uint8Array): MlDsaKey {
-  const wanted = ML_DSA[kind].lengths.secretKey;
+  const wanted = mlDsa(kind).lengths.secretKey;
   if (expanded.length !== wanted) {
     refuse(`its expanded ML-DSA key is ${expanded.length} bytes, not ${wanted}`);
   }
   const own = expanded.slice();
-  return { kind, seed: undefined, expanded: own, publicKey: ML_DSA[kind].getPublicKey(own) };
+  return { kind, seed: undefined, expanded: own, publicKey: mlDsa(kind).getPublicKey(own) };
 }

@@ -109,12 +109,16 @@ function whyUnsupported(algorithmDer: Uint8Array): Explanation {
   const fields = readSequence(algorithmDer, what);
   const oid = readObjectIdentifier(fields.next(TAG.objectIdentifier, what), what);
   if (oid === OID.rsaPss) {
-    const problem = 'keys that are restricted to RSA-PSS are not supported';
-    return { problem, fix: 'generate a plain RSA key' };
+    return {
+      problem: 'keys that are restricted to RSA-PSS are not supported',
+      fix: 'generate a plain RSA key',
+    };
   }
   if (oid === OID.rsaEncryption) {
-    const problem = 'RSA keys whose parameters are not NULL are not supported';
-    return { problem, fix: 're-encode the key with openssl pkey' };
+    return {
+      problem: 'RSA keys whose parameters are not NULL are not supported',
+      fix: 're-encode the key with openssl pkey',
+    };
   }
   if (oid !== OID.ecPublicKey)
     return { problem: "the key's algorithm is not supported", fix: SUPPORTED };

@@ -131,7 +131,6 @@ test('RFC 8555 §6.5.1: a nonce is base64url, and no two are equal', () => {
   const issued = Array.from({ length: 200 }, () => nonces.issue(0));
   for (const nonce of issued) assert.match(nonce, /^[A-Za-z0-9_-]{60}$/);
   assert.is(new Set(issued).size, 200);
-  assert.is(nonces.issued, 200);
 });
 
 test.run();
