@@ -34,8 +34,7 @@ import { GENERAL_NAME_TYPES, type RawName, rawName } from './general-name.ts';
 import { keyIdOf } from './issuer.ts';
 import { OID } from './oids.ts';
 import { attempt, refuse, unlessMalformed } from './refusal.ts';
-import type { SignatureAlgorithm } from './signature-algorithm.ts';
-import { readAlgorithmId } from './signature-algorithm.ts';
+import { readAlgorithmId, type SignatureAlgorithm } from './signature-algorithm.ts';
 
 export interface ManualCsr extends CsrKey {
   /** The CNs and SANs that are valid names, in the CSR's order. */
