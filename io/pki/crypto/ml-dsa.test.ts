@@ -2,14 +2,14 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type MlDsaKind, mlDsa, signMlDsa, verifyMlDsa } from './ml-dsa.ts';
+import { ML_DSA_KINDS, mlDsa, signMlDsa, verifyMlDsa } from './ml-dsa.ts';
 
 const verifyByNoble: typeof verifyMlDsa = (kind, publicKey, data, signature) =>
   mlDsa(kind).verify(signature, data, publicKey);
 const VERIFIERS = [verifyMlDsa, verifyByNoble];
 const DATA = new TextEncoder().encode('hello');
 
-for (const kind of Object.keys(ML_DSA) as MlDsaKind[]) {
+for (const kind of ML_DSA_KINDS) {
   const { publicKey, secretKey } = mlDsa(kind).keygen(new Uint8Array(32).fill(3));
   const signature = mlDsa(kind).sign(DATA, secretKey, { extraEntropy: false });
 

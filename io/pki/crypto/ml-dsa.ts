@@ -5,7 +5,8 @@ import { createHash, createPublicKey, verify } from 'node:crypto';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { noble } from './noble.ts';
 
-export type MlDsaKind = 'ml-dsa-44' | 'ml-dsa-65' | 'ml-dsa-87';
+export const ML_DSA_KINDS = ['ml-dsa-44', 'ml-dsa-65', 'ml-dsa-87'] as const;
+export type MlDsaKind = (typeof ML_DSA_KINDS)[number];
 
 /** The parameter set (FIPS 204 §4) of a kind of key. */
 export function mlDsa(kind: MlDsaKind) {

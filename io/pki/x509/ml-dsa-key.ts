@@ -3,7 +3,7 @@
 // Invariant: when both are present, the seed and the expanded key must match (RFC 9881 §8.2).
 
 import { equalBytes } from '../../../core/lib/bytes.ts';
-import { type MlDsaKind, mlDsa } from '../crypto/ml-dsa.ts';
+import { ML_DSA_KINDS, type MlDsaKind, mlDsa } from '../crypto/ml-dsa.ts';
 import { contextTag, encode, integer, octetString, sequence, TAG } from '../der.ts';
 import { DerReader, readSequence } from '../der-reader.ts';
 import { keyAlgorithm, kindOfAlgorithm } from './public-key.ts';
@@ -47,7 +47,7 @@ export function writeMlDsaKey(key: MlDsaKey): Uint8Array {
 }
 
 export function isMlDsa(kind: string): kind is MlDsaKind {
-  return Object.hasOwn(ML_DSA, kind);
+  return ML_DSA_KINDS.some((each) => each === kind);
 }
 
 /** CHOICE { seed [0], expandedKey OCTET STRING, both SEQUENCE { seed, expandedKey } }. */

@@ -6,15 +6,15 @@
 import { createHash } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
 import { userInfo } from 'node:os';
-import { type ConnectionOptions, createSecureContext } from 'node:tls';
+import { createSecureContext } from 'node:tls';
 import type { Connection, SqlError } from 'mariadb';
 import { type DatabaseServer, isSocket, labelOf } from '../database-url.ts';
-import { StoreError } from '../store.ts';
+import { lockedBy, StoreError } from '../store.ts';
 import {
   explain,
   hasSchema,
-  lockedBy,
   pendingMigrations,
+  type TlsSettings,
   tlsOptions,
   unsuitableServer,
 } from './remedies.ts';
@@ -173,7 +173,7 @@ async function linked(server: DatabaseServer): Promise<Link> {
   }
 }
 
-async function linkWith(server: DatabaseServer, tls: ConnectionOptions | undefined): Promise<Link> {
+async function linkWith(server: DatabaseServer, tls: TlsSettings | undefined): Promise<Link> {
   const { host, port, user, database } = server;
   const password = server.rereadPassword?.() ?? server.password;
   // Unless `ca` is set, the connector skips verification if the server announces 11.4.1 or later.

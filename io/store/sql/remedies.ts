@@ -111,8 +111,10 @@ export function hasSchema(
   throw new StoreError('foreign', { problem, fix: 'give Akamu its own database' });
 }
 
+export type TlsSettings = ConnectionOptions & { readonly rejectUnauthorized: boolean };
+
 /** Node's TLS options for the mode; undefined without TLS. Throws StoreError for a bad file. */
-export function tlsOptions(server: DatabaseServer): ConnectionOptions | undefined {
+export function tlsOptions(server: DatabaseServer): TlsSettings | undefined {
   try {
     return tlsSettings(server);
   } catch (error) {
@@ -127,7 +129,7 @@ export function tlsOptions(server: DatabaseServer): ConnectionOptions | undefine
   }
 }
 
-function tlsSettings(server: DatabaseServer): ConnectionOptions | undefined {
+function tlsSettings(server: DatabaseServer): TlsSettings | undefined {
   const { tlsMode, caFile, certFile, keyFile, host } = server;
   if (tlsMode === 'disable' || isSocket(host)) return undefined;
   // As in libpq, naming a CA file turns on verification.
