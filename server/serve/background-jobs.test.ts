@@ -18,7 +18,8 @@ import { saveBackupTime } from '../features/installation/backup-time.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import type { Task } from '../node/jobs.ts';
 import { fixSuite } from '../testing/fixes.ts';
-import { assertNoOtherWarnings, labCa, startTasks } from './testing/background.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
+import { labCa, startTasks } from './testing/background.ts';
 
 interface Case {
   /** Continues `[notices]`. */
@@ -239,13 +240,13 @@ test('every job has a case', async () => {
 
 for (const [name, { settings, warnings = [], run }] of Object.entries(CASES)) {
   test(name, async () => {
+    allowWarnings(...warnings);
     holder = await (await createNode('holder', settings?.())).start();
     other = await createNode('other', settings?.(), `peers = ["${holder.url}"]`);
     const filter = (path: string) => !/root-key|journal|akamu\.db/.test(path);
     cpSync(holder.data, other.data, { recursive: true, filter });
     await other.start();
     await run();
-    onBoth((node) => assertNoOtherWarnings(node, [SLOW_PEER, UNCONFIRMED, ...warnings]));
   });
 }
 

@@ -21,7 +21,8 @@ import { FILE_CA, SYSTEM_CA } from '../features/own-tls/testing/identities.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { pathsOn } from '../testing/distinct-host.ts';
 import { fixSuite, singleNode, skipTime } from '../testing/fixes.ts';
-import { assertNoOtherWarnings, labCa, startTasks } from './testing/background.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
+import { labCa, startTasks } from './testing/background.ts';
 import { handshakes, keyOf, UNVERIFIED } from './testing/dated-ca.ts';
 
 const STAGES = ['while running', 'at a reload', 'at the start'] as const;
@@ -224,9 +225,10 @@ test('every path setting and every file beside the CA has a case or a reason', a
 });
 
 for (const [name, each] of Object.entries(CASES)) {
-  const { read, override, settings = {}, initial, standard, change, warnings } = each;
+  const { read, override, settings = {}, initial, standard, change, warnings = [] } = each;
   for (const isSet of standard ? [false, true] : [true]) {
     test(`${name}: read ${read}, ${isSet ? 'with' : 'without'} the setting`, async () => {
+      allowWarnings(...warnings);
       const node = await createNode();
       if (initial) save(FILE, initial());
       node.edit((text) => tomlOf(parse(text), settings, isSet ? override : {}));
@@ -250,7 +252,6 @@ for (const [name, each] of Object.entries(CASES)) {
       }
       await pass(read);
       await node.until('take up the change', () => tasks.tick().then(isTakenUp).then(Boolean));
-      assertNoOtherWarnings(node, warnings);
     });
   }
 }

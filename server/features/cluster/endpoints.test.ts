@@ -5,9 +5,11 @@ import { Intake } from '../../../io/peer/intake.ts';
 import { PeerLog } from '../../../io/peer/peer-log.ts';
 import { fakeRequest } from '../../../io/testing/fake-http.ts';
 import { textLog } from '../../../io/testing/logs.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { Endpoints, type PeerSide, type PeerView } from './endpoints.ts';
 
 test('a request that a stop interrupts is no internal error, and may have been executed', async () => {
+  allowWarnings('internal error');
   for (const stops of [false, true]) {
     const openFast = async () => {
       if (stops) view = 'stopped';

@@ -1,14 +1,10 @@
 // Runs a node's background work under its own schedulers, at the moments that a test chooses.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import * as assert from 'uvu/assert';
 import type { FileNode } from '../../features/cluster/testing/file-node.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import type { ClusterTask, Task } from '../../node/jobs.ts';
 import { BackgroundTasks } from '../tasks.ts';
-
-/** A `FileNode` is at acme.test, but listens only on loopback. */
-const UNREACHABLE = /code="config-blocks-clients" subject="base_url points to/;
 
 /** The section of a second CA. */
 export function labCa({ data }: FileNode): string {
@@ -50,10 +46,4 @@ export async function startTasks(node: FileNode, first?: () => unknown) {
   } finally {
     globalThis.setInterval = real;
   }
-}
-
-export function assertNoOtherWarnings(node: FileNode, expected: readonly RegExp[] = []): void {
-  const isExpected = (line: string) => [UNREACHABLE, ...expected].some((each) => each.test(line));
-  const others = node.lines.filter((line) => /^(WARN|ERROR)/.test(line) && !isExpected(line));
-  assert.is(others.join(''), '', 'the node must log no other warning or error');
 }
