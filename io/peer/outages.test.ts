@@ -3,9 +3,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { textLog } from '../testing/logs.ts';
+import { allowWarnings, NODE_STOPS } from '../testing/warnings.ts';
 import { OtherNodeError } from './contact-errors.ts';
 import { Outages } from './outages.ts';
 import { PeerLog } from './peer-log.ts';
+
+allowWarnings(...NODE_STOPS);
 
 function observed(run: (absences: Outages) => void): readonly string[] {
   const lines: string[] = [];

@@ -4,6 +4,8 @@ import { textLog } from '../testing/logs.ts';
 import { allowWarnings } from '../testing/warnings.ts';
 import { PeerLog } from './peer-log.ts';
 
+allowWarnings('a flood');
+
 function watched(): { peerLog: PeerLog; lines: string[]; clock: { ms: number } } {
   const lines: string[] = [];
   const clock = { ms: 0 };
@@ -22,7 +24,7 @@ test('a flood on one subject logs a few lines, and the next says how many were s
 });
 
 test('a peer that is refused in every gossip interval is logged every five minutes', () => {
-  allowWarnings('a flood', 'gossip: refused');
+  allowWarnings('gossip: refused');
   const { peerLog, lines, clock } = watched();
   for (; clock.ms < 86_400_000; clock.ms += 15_000) peerLog.log('warn', 'refused', 'x');
   assert.ok(lines.length > 280 && lines.length < 300, `${lines.length} lines`);

@@ -10,7 +10,7 @@ type Pattern = string | RegExp;
 const OF_THE_MACHINE: readonly Pattern[] = [
   'slow peer is delaying requests',
   'acknowledging writes that no peer has stored',
-  /peer is unreachable.*time/,
+  /(?:peer is unreachable|no KEM key for peer).*time/,
   'code="disk-low"',
 ];
 

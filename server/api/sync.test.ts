@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { runCommand } from '../cli/testing/command.ts';
 import { UI } from '../console/paths.ts';
 import type { Member } from '../testing/member.ts';
@@ -17,6 +18,7 @@ function get(member: Member, path: string): Promise<Response> {
 }
 
 test('every answer from the records names the members that it leaves out', async () => {
+  allowWarnings('may be incomplete');
   await withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });

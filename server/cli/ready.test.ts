@@ -9,6 +9,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { explanationText } from '../../core/lib/explanation.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { withHealth } from '../http/health.ts';
 import type { Engine } from '../node/engine.ts';
 import type { AdminServer } from './admin-client.ts';
@@ -50,6 +51,7 @@ test('it waits through a restart', async () => {
 });
 
 test('it asks for the maintenance check, and prints a warning without failing', async () => {
+  allowWarnings('from /readyz');
   const warning: RequestListener = ({ url }, reply) =>
     reply.writeHead(503, { 'Akamu-Degraded': 'true' }).end(`ready\nfrom ${url}\n`);
   const run = await withServer([warning], wait);

@@ -11,6 +11,7 @@ import * as assert from 'uvu/assert';
 import { subsets } from '../../core/testing/combinations.ts';
 import { toPem } from '../../io/pki/pem.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { root } from '../features/acme/validate/testing/device.ts';
 import { readRemoteOptions } from './remote.ts';
 import { runCommand } from './testing/command.ts';
@@ -55,6 +56,7 @@ function fileWith(content: string): string {
 }
 
 test('the node and the token come from an option, or else a variable, or else this host', async () => {
+  allowWarnings('--config has no effect');
   const calls: string[] = [];
   const nodes = [...SOURCES, 'host'].map((name) =>
     createServer((request, response) => {

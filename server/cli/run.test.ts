@@ -4,6 +4,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { OperatorError } from '../../io/operator-error.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { COMMANDS } from '../commands.ts';
 import { exampleConfig } from '../config/example.ts';
 import { SCHEMA } from '../testing/config.ts';
@@ -59,6 +60,12 @@ test('a command that writes a file refuses a stream, and creates nothing', async
 });
 
 test('an option without effect gets a warning before the command needs a node', async () => {
+  allowWarnings(
+    '--dry-run has no effect',
+    '--root-file has no effect',
+    '--server has no effect',
+    '--yes has no effect',
+  );
   writeFileSync('akamu.toml', '[admin]\nlisten_addr = "unix:none.sock"\n');
   for (const [line, ...expected] of [
     ['audit verify --file absent --server https://localhost --root-file a', 'server', 'root-file'],
@@ -219,6 +226,7 @@ test('config check --json prints the effective configuration as data', async () 
 });
 
 test('warnings are shown, as text and as data, and change neither exit code nor verdict', async () => {
+  allowWarnings('base_url uses port', 'does not exist here');
   writeFileSync('akamu.toml', 'listen_addr = "127.0.0.1:9443"\n');
   const output = await akamu(['config', 'check']);
   assert.is(output.code, 0);

@@ -9,6 +9,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { shortSerial } from '../../core/lib/serial.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import type { Validator } from '../features/acme/validate/validator.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
@@ -166,6 +167,7 @@ test('client-supplied text is escaped in accounts and orders', async () => {
 });
 
 test('bulk revocation needs a preview first, and happens only once', async () => {
+  allowWarnings('only a partial match');
   const which = ['cert', 'revoke', '--name', 'example.com', '--reason', 'superseded'];
   const silent = await akamu(...which);
   assert.equal([silent.code, silent.out], [1, '']);

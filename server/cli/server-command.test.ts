@@ -8,6 +8,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { NODE_A } from '../features/cluster/testing/status.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
 
@@ -34,6 +35,7 @@ function answering(status: number, body: object): Server {
 }
 
 test('server responses are escaped in both text and JSON output', async () => {
+  allowWarnings('cannot list the holder');
   const answers: [args: string[], body: object][] = [
     [['eab', 'revoke', 'x'], { kid: EVIL, usedBy: EVIL, changed: true }],
     [

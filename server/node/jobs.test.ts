@@ -17,6 +17,8 @@ import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
 import type { OperatorSide } from './engine.ts';
 import { runSingletonJobs } from './jobs.ts';
 
+allowWarnings('cannot work', 'it failed');
+
 /** A node whose core gives these responses. */
 function nodeOf(answers: (command: Command) => { readonly [name: string]: Json }): OperatorSide {
   const command = async (received: Command): Promise<unknown> => done(answers(received));
@@ -24,7 +26,7 @@ function nodeOf(answers: (command: Command) => { readonly [name: string]: Json }
 }
 
 test('only the lease holder runs cluster-wide jobs, and a failing job does not block others', async () => {
-  allowWarnings('cannot work', 'it failed', 'cannot try');
+  allowWarnings('cannot try');
   const lines: string[] = [];
   const done: string[] = [];
   let isOurs = false;

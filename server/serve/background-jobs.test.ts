@@ -8,6 +8,7 @@ import { diskReading } from '../../core/features/acme/orders/disk-reserve.ts';
 import { JOBS_LEASE } from '../../core/features/cluster/jobs-lease.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
+import { allowWarnings, NODE_STOPS } from '../../io/testing/warnings.ts';
 import { FaultyProvider } from '../../tools/rig/faulty-provider.ts';
 import { MailServer } from '../features/acme/validate/testing/mail-server.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
@@ -18,7 +19,6 @@ import { saveBackupTime } from '../features/installation/backup-time.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import type { Task } from '../node/jobs.ts';
 import { fixSuite } from '../testing/fixes.ts';
-import { allowWarnings } from '../../io/testing/warnings.ts';
 import { labCa, startTasks } from './testing/background.ts';
 
 interface Case {
@@ -41,9 +41,8 @@ test.before(() => provider.start());
 test.after(() => provider.close());
 test.after(() => mailServers.forEach((server) => void server.close()));
 
-/** A node logs these or not, depending on how soon its peer starts, restarts or responds. */
-const SLOW_PEER = /gossip: (this node is new|peer is unreachable|peer may be missing|no KEM key)/;
-const UNCONFIRMED = /gossip: acknowledging writes that no peer has stored/;
+// A repair restarts a node's core, which its peer may notice.
+allowWarnings(...NODE_STOPS);
 
 const CASES: Readonly<Record<string, Case>> = {
   'each node: run the health checks, each node: send notifications': {

@@ -28,6 +28,8 @@ import { MINUTE_MS, START_MS, setClock } from '../testing/clock.ts';
 import { fixSuite } from '../testing/fixes.ts';
 import { certify, keyOf, LATER_MS, pemOf, startWith, UNVERIFIED } from './testing/dated-ca.ts';
 
+allowWarnings('is missing keyUsage');
+
 const test = fixSuite();
 useCheapPassphrases(test);
 const END_MS = START_MS + 10 * DAY_MS;
@@ -59,7 +61,7 @@ function succeeds(run: () => unknown): boolean {
 }
 
 test("an operator's token ends with its sessions, and their certificate at its own time", async () => {
-  allowWarnings('is missing keyUsage', 'login failed');
+  allowWarnings('login failed');
   const node = await startWith(CA);
   const file = join(node.directory, 'jane.pem');
   const identity = {

@@ -11,6 +11,8 @@ import { FileNode } from '../features/cluster/testing/file-node.ts';
 import { hasCrlPort } from '../features/revocation/crl-health.ts';
 import { fixSuite } from '../testing/fixes.ts';
 
+allowWarnings('this node cannot issue');
+
 const test = fixSuite();
 
 async function strictNode(member?: FileNode, hasCrlPort = true): Promise<FileNode> {
@@ -65,6 +67,7 @@ async function findingCodes(node: FileNode): Promise<string[]> {
 }
 
 test('a node that reaches neither of two peers sends only its ACME clients away', async () => {
+  allowWarnings('may be incomplete');
   const [node, second, third] = (await strictCluster(3)) as [FileNode, FileNode, FileNode];
   await third.stop();
   await awaitPeers(node, 1);
@@ -127,7 +130,13 @@ test('a CRL port does not count if the URL of a CRL or of OCSP has the ACME port
 });
 
 test('a strict cluster recovers from the loss of all nodes, and reports what it has lost', async () => {
-  allowWarnings('data-loss', 'node permanently removed', 'the database has lost');
+  allowWarnings(
+    'the backup is missing changes made',
+    'the backup is missing',
+    'data-loss',
+    'node permanently removed',
+    'the database has lost',
+  );
   const [node, survivor, lost] = (await strictCluster(3)) as [FileNode, FileNode, FileNode];
   const lostId = lost.server.engine.running!.node.context.options.node;
   const file = (name: string) => join(node.directory, name);

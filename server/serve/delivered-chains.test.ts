@@ -10,6 +10,7 @@ import type { Enrollment } from '../../core/features/acme/records/enrolled.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { generateCaKey } from '../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../io/pki/x509/make-csr.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { FaultyProvider } from '../../tools/rig/faulty-provider.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { FileNode } from '../features/cluster/testing/file-node.ts';
@@ -26,6 +27,8 @@ import { JANE, logIn, peopleSettings, unpack } from '../features/enrollment/test
 import { AcmeClient } from '../testing/acme-client.ts';
 import { configOf, configText, LAB_CA, MAIN_CA } from '../testing/installation.ts';
 import { standInValidator } from '../testing/member.ts';
+
+allowWarnings('it names no CRL', 'the new key goes');
 
 type Way = (ca: string) => Promise<readonly X509Certificate[]>;
 

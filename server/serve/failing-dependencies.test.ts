@@ -367,6 +367,7 @@ function checkOutages(title: string, gossip: string | undefined, outages: Record
   });
 
   test('every route and health check has a request', () => {
+    allowWarnings('created the key for a new issuance log');
     const routes = [
       ...ROUTE_NAMES,
       ...healthPages(site.node.server.engine, () => undefined).keys(),

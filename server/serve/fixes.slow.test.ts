@@ -14,6 +14,8 @@ import { AcmeClient } from '../testing/acme-client.ts';
 import { fixSuite, followFix, jumpClock, shell, singleNode, skipTime } from '../testing/fixes.ts';
 import { standInValidator } from '../testing/member.ts';
 
+allowWarnings('imports-uncovered', 'token-expiring');
+
 const test = fixSuite();
 const opensslTest = skipIf(test, NO_OPENSSL);
 
@@ -30,13 +32,7 @@ for (const [name, days] of [
 }
 
 test('a clock that has jumped', async () => {
-  allowWarnings(
-    'imports-uncovered',
-    'token-expiring',
-    'clock confirmed',
-    'clock-untrusted',
-    'the clock jumped',
-  );
+  allowWarnings('clock confirmed', 'clock-untrusted', 'the clock jumped');
   const node = await (await singleNode()).start();
   jumpClock(2 * DAY_MS);
   await followFix(node, 'clock-untrusted', 'akamu node confirm-clock');

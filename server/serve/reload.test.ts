@@ -210,7 +210,7 @@ function watchReloadable(keys: SettingTable, fields: Fields, reads: Set<string>,
 }
 
 test('the listeners, the validator, the admin API and the core follow a reload', async () => {
-  allowWarnings('unexpected PROXY protocol header');
+  allowWarnings('created a new CA', 'unexpected PROXY protocol header');
   assert.equal(await settingsInUse(), {
     website: ['https://started.test', 'https://started.test'],
     keepAliveMs: 100_000,

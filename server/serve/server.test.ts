@@ -16,6 +16,8 @@ import { configOf } from '../testing/installation.ts';
 import { withMembers } from '../testing/members.ts';
 import { Server } from './server.ts';
 
+allowWarnings('created a new CA');
+
 test('a peer that calls back at once reaches the gossip endpoints', async () => {
   allowWarnings('message has the wrong Content-Type');
   const port = await freeStablePort();

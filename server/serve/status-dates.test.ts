@@ -147,6 +147,7 @@ for (const expiring of ['issuing', 'root'] as const) {
 }
 
 test('a subordinate CA has a status until it expires', async () => {
+  allowWarnings('it names no CRL');
   const node = await startWith(pemOf(ISSUING, ROOT));
   setClock(START_MS + 7000);
   const csr = signCsr(keyOf('mesh'), encodeName({ commonName: 'mesh' }), []);

@@ -10,6 +10,7 @@ import { DAY_MS } from '../../core/lib/time.ts';
 import { keyFileText } from '../../io/pki/signer/key-file.ts';
 import { makeCsr } from '../../io/pki/x509/make-csr.ts';
 import { useCheapPassphrases } from '../../io/testing/cheap-passphrases.ts';
+import { allowWarnings } from '../../io/testing/warnings.ts';
 import { readSecretFile, writeSecretFile } from '../ca/files/cluster-secret-file.ts';
 import { configAt } from '../cli/testing/node-directory.ts';
 import { tomlOf, type Written } from '../config/testing/settings.ts';
@@ -21,7 +22,6 @@ import { FILE_CA, SYSTEM_CA } from '../features/own-tls/testing/identities.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { pathsOn } from '../testing/distinct-host.ts';
 import { fixSuite, singleNode, skipTime } from '../testing/fixes.ts';
-import { allowWarnings } from '../../io/testing/warnings.ts';
 import { labCa, startTasks } from './testing/background.ts';
 import { handshakes, keyOf, UNVERIFIED } from './testing/dated-ca.ts';
 

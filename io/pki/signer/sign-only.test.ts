@@ -98,7 +98,7 @@ function suite(): void {
   });
 
   test('a node of an existing cluster generates neither a secret nor a CA', async () => {
-    allowWarnings('no server is listening');
+    allowWarnings('the node will not start if its token', 'no server is listening');
     await createCa();
     const advertised = `advertise_url = "http://127.0.0.1:${await freeStablePort()}"`;
     const gossip = `[gossip]\nexisting_cluster = true\n${advertised}`;
@@ -125,6 +125,7 @@ function suite(): void {
   });
 
   test('`config check` warns until a password encrypts the secret', async () => {
+    allowWarnings('password is readable by other users', 'the cluster secret');
     const check = async () => JSON.stringify(await runCommand(['config', 'check']));
     // The database of `start` is in memory too.
     const database = '[database]\nurl = "sqlite::memory:"';

@@ -13,6 +13,7 @@ import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contrac
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
 import { STAMP } from '../../node/journal/lines.ts';
@@ -21,6 +22,8 @@ import { loadConfig, readConfig } from '../../testing/config.ts';
 import { thisSystem } from '../installation/systemd/system.ts';
 import { backUp } from './backup-file.ts';
 import { sealFiles } from './node-files.ts';
+
+allowWarnings('this host has no journal of this');
 
 /** A stopped node with one record, the files of a CA, and a passphrase. */
 async function withNode(
@@ -53,6 +56,7 @@ useCheapPassphrases(test);
 
 test('a short passphrase is refused for a new backup, but still opens an old one', () =>
   withNode(async ({ path, akamu }) => {
+    allowWarnings('the passphrase');
     writeFileSync(path('short'), 'elevenchars   \n');
     const refused = await akamu('backup', path('b'), '--ca-files', path('short'));
     assert.is(refused.code, 1);
@@ -191,6 +195,7 @@ test('a restore is unfinished until it has noted which journal to expect', () =>
 
 test('a forced restore that cannot work is refused before its plan, and a dry run says so', () =>
   withNode(async ({ path, akamu, database }) => {
+    allowWarnings('a restore would be refused');
     await akamu('backup', path('b'));
     const assertRefused = async (reason: string) => {
       const { code, err } = await akamu('restore', path('b'), '--force');

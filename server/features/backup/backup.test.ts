@@ -22,11 +22,14 @@ import { readBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { writeSecretFile } from '../../ca/files/cluster-secret-file.ts';
 import { createCas, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 import { Member } from '../../testing/member.ts';
 import { akamu } from '../journal/testing/host.ts';
 import { unsealFiles } from './node-files.ts';
+
+allowWarnings('this host has no journal of this');
 
 const WITH_KEYS = '--ca-files ../passphrase';
 const NIGHTLY = `backup ../night ${WITH_KEYS} --force`;
@@ -80,6 +83,7 @@ test('a backup without the right key or certificate fails, and keeps the earlier
 });
 
 test('a backup needs the cluster secret that its database was used with', async () => {
+  allowWarnings('a restore would be refused', 'the node needs', 'this backup has no checksum');
   await without('a/cluster-secret.pem', async () => {
     const secret = ClusterSecret.of(randomBytes(32));
     writeSecretFile('a/cluster-secret.pem', { secret, caKeyIds: [] });
@@ -92,6 +96,7 @@ test('a backup needs the cluster secret that its database was used with', async 
 });
 
 test('a backup replaces only a readable backup of this CA, and does so behind a link', async () => {
+  allowWarnings('the replaced backup had the CA keys');
   symlinkSync('target', 'link');
   writeFileSync('target', night);
   assert.match(await akamu('backup link --force'), 'the replaced backup had the CA keys');
@@ -111,6 +116,12 @@ test('a damaged database does not replace a backup', async () => {
 });
 
 test('a backup that is damaged, incomplete or too new is not restored', async () => {
+  allowWarnings(
+    'akamu.toml stays as it',
+    'the backup also has the node',
+    'the node needs',
+    'this backup has no checksum',
+  );
   enter(join(root, 'damaged'), { 'akamu.toml': CAS });
   for (const offset of [20, night.length >> 1, night.length - 80, night.length - 2]) {
     writeFileSync('../bad', night.with(offset, night[offset]! ^ 1));
@@ -141,6 +152,7 @@ test('the backup of another CA changes nothing', async () => {
 });
 
 test('the key password is not in a backup, and a wrong one restores nothing', async () => {
+  allowWarnings('akamu.toml stays as it');
   const config = `${ADMIN}${CAS}key_password_file = "../password"\n`;
   enter(join(root, 'encrypted'), { 'akamu.toml': config, '../password': 'the right password' });
   await akamu(`restore ../night ${WITH_KEYS}`);

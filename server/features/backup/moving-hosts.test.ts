@@ -11,6 +11,7 @@ import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contrac
 import { withStub } from '../../../io/testing/builtin-stub.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { enter, put } from '../../cli/testing/node-directory.ts';
 import { parseTable } from '../../config/edit.ts';
@@ -28,6 +29,8 @@ import {
 } from '../../testing/distinct-host.ts';
 import { thisSystem } from '../installation/systemd/system.ts';
 import { resolvePermissions, savePermissions } from './saved-permissions.ts';
+
+allowWarnings('the issuance log will stall unless', 'this host has no journal of this');
 
 type Host = 'old' | 'new';
 
@@ -116,6 +119,7 @@ test("with the backup's config file, each setting has its own file again", async
 });
 
 test("with the host's own config file, each key goes where that file says", async () => {
+  allowWarnings('akamu.toml stays as it');
   enterHost('configured', pathsOn('new'));
   const table = parseTable(configOn('new'));
   put({ 'akamu.toml': stringify({ ...table, ca: (table['ca'] as object[]).toReversed() }) });

@@ -21,6 +21,7 @@ import { seal } from '../../../io/pki/crypto/sealing.ts';
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { requireConfig } from '../../cli/server-command.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
@@ -32,6 +33,8 @@ import { thisSystem } from '../installation/systemd/system.ts';
 import { Listener, postgres } from '../own-tls/testing/listener.ts';
 import { backUp } from './backup-file.ts';
 import { sealFiles } from './node-files.ts';
+
+allowWarnings('akamu.toml stays as it', 'this host has no journal of this');
 
 const PASSPHRASE = 'correct horse';
 const OPTIONS = ['--ca-files', '../passphrase'];
@@ -95,6 +98,7 @@ test('an export from a stopped node is audited once, when the node starts', asyn
 });
 
 test('a backup of an earlier release restores, with a warning about trial mode', async () => {
+  allowWarnings('there is no config file');
   enter(join(root, 'lost'));
   const salt = Buffer.alloc(16);
   const key = scryptSync(PASSPHRASE, salt, 32, { N: 2 ** 17, maxmem: 2 ** 28 });
@@ -152,6 +156,7 @@ test("if the backup's database URL no longer works, its config file can be corre
 });
 
 test('a restore on an empty host points out a forgotten --ca-files', async () => {
+  allowWarnings('the backup also has the node', 'there is no config file');
   enter(join(root, 'forgotten'));
   assert.match((await runCommand(['restore', '../backup'])).err, 'with --ca-files');
   enter(join(root, 'without its volume'), { 'akamu.toml': '' });
@@ -159,6 +164,7 @@ test('a restore on an empty host points out a forgotten --ca-files', async () =>
 });
 
 test('a restore without the vote file says that the issuance log stalls, and what to do', async () => {
+  allowWarnings('the backup also has the node', 'the issuance log will stall unless');
   const restore = async () => (await runCommand(['restore', '../backup', '--force'])).err;
   enter(join(root, 'log'), { 'akamu.toml': '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"' });
   assert.match(await restore(), /log-votes,.*stall.*log-key\.pem.*trust_anchor_id/s);

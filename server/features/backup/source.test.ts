@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { copySqlite } from '../../../io/store/sql/sqlite-backup.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { enter } from '../../cli/testing/node-directory.ts';
 import { withMembers } from '../../testing/members.ts';
@@ -13,6 +14,12 @@ test.after(() => process.chdir(home));
 
 test('it names the node, points to its peers, and warns on the host of another node', () =>
   withMembers(async (start, _, directory) => {
+    allowWarnings(
+      'the node needs',
+      'this backup has no checksum',
+      'this host has no journal of this',
+      'this node',
+    );
     const a = await start('a', { gossip: { nodeName: 'first' } });
     const b = await start('b', { gossip: { peers: [a.url] } });
     await Promise.all([a.close(), b.close()]);

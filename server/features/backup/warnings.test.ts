@@ -44,12 +44,14 @@ async function warningsOf(args: readonly string[], isTerminal = false): Promise<
 }
 
 test('a backup without the keys warns a person, but not a nightly job', async () => {
+  allowWarnings('without --ca-files');
   await enterNode();
   assert.match(await warningsOf(['backup', 'a'], true), 'without --ca-files');
   assert.is(await warningsOf(['backup', 'b']), '');
 });
 
 test('a backup names the files that it cannot read', async () => {
+  allowWarnings('absent.pem is not in the backup', 'this backup cannot restore');
   const log = '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"\n';
   await enterNode(`${log}[attestation]\ntpm_roots = ["absent.pem", "/run/credentials/a"]\n`);
   const warnings = await warningsOf(['backup', 'a', ...WITH_KEYS]);
@@ -58,7 +60,7 @@ test('a backup names the files that it cannot read', async () => {
 });
 
 test('a backup and a restore succeed even if they cannot note their time', async () => {
-  allowWarnings('EISDIR');
+  allowWarnings('this host has no journal of this', 'EISDIR');
   await enterNode();
   const file = timeFile(configAt(), 'data');
   mkdirSync(file);

@@ -12,7 +12,15 @@ import { fixSuite } from '../../testing/fixes.ts';
 import { issuerStandings } from './issuers.ts';
 import { type Host, withHost } from './testing/host.ts';
 
-allowWarnings('ca-expiring', 'intermediate revoked', 'this CA was created with');
+allowWarnings(
+  'Akamu has seen no full CRL',
+  'ca: the certificate of',
+  'clients that do not trust',
+  'this permanently cuts off clients',
+  'ca-expiring',
+  'intermediate revoked',
+  'this CA was created with',
+);
 
 const test = fixSuite();
 

@@ -9,6 +9,8 @@ import { rootListFile } from '../../ca/testing/ceremony.ts';
 import { loadForStart } from './loader.ts';
 import { type Host, withHost } from './testing/host.ts';
 
+allowWarnings('ca-revoked');
+
 const REVOKED = /^1 .*its issuer was revoked/;
 
 function crlRevoking(host: Host, { issuer }: OpenedCa): string {
@@ -134,7 +136,7 @@ test("a record that gives one key's chain to another key does not stop the start
 
 test('a CA can be renewed with --yes while another one cannot be rebuilt for the plan', () =>
   withHost(async (host) => {
-    allowWarnings('ca-revoked', 'cannot reload the CA', 'request failed with an internal error');
+    allowWarnings('cannot reload the CA', 'request failed with an internal error');
     await host.startOnce();
     addTwin(host);
     const { authorities } = await host.start();

@@ -8,11 +8,13 @@ import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { EXPIRED, manyEntries, OWN_SERIAL, withOldRoot } from './testing/old-root.ts';
 
+allowWarnings('this CA was created with');
+
 const test = skipIf(suite(), NO_OPENSSL);
 
 test("an import keeps the root's CRLs, and root-list publishes all their entries", () =>
   withOldRoot(async (old) => {
-    allowWarnings('this CA was created with', 'intermediate revoked');
+    allowWarnings('it may omit revocations', 'revocations from the CRL', 'intermediate revoked');
     await old.start();
     mkdirSync(old.pki.path('export'));
     old.crl('export/new.crl', { '0a': 'CACompromise' });
@@ -28,7 +30,12 @@ test("an import keeps the root's CRLs, and root-list publishes all their entries
 
 test('an import fails on a CRL that revokes the intermediate, which ca import applies', () =>
   withOldRoot(async (old) => {
-    allowWarnings('ca-revoked', 'intermediate revoked');
+    allowWarnings(
+      'this permanently revokes',
+      'this stops CA main from issuing',
+      'ca-revoked',
+      'intermediate revoked',
+    );
     const node = await old.start();
     const revocation = () => node.authorities.get('main')!.revocation;
     old.crl('root.crl', { [OWN_SERIAL]: 'CACompromise' });

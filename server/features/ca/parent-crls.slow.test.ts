@@ -12,6 +12,8 @@ import { crlsInPem } from '../../ca/history/crl-files.ts';
 import type { Member } from '../../testing/member.ts';
 import { EXPIRED, manyEntries, OWN_SERIAL, REVOKED_MS, withOldRoot } from './testing/old-root.ts';
 
+allowWarnings('intermediate revoked', 'this CA was created with');
+
 const test = skipIf(suite(), NO_OPENSSL);
 const ROOT_LIST = 'ca root-list --root-key @root.key';
 const FIRST_CRL = /warning: Akamu has seen no full CRL of .*CN=root.* akamu ca import FILE/;
@@ -47,7 +49,6 @@ test('every CRL in cert_file is kept through a renewal, with dates, reasons and 
 
 test('a CRL of version 1 in the cert_file of one node reaches the others', () =>
   withOldRoot(async (old) => {
-    allowWarnings('intermediate revoked', 'this CA was created with');
     cpSync(old.pki.path('ca'), old.pki.path('plain/ca'), { recursive: true });
     old.appendToCertFile(old.crl('root.crl', { '0a': '' }));
     const a = await old.start('a', { gossip: { discovery: true } });

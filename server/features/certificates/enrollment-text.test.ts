@@ -55,6 +55,7 @@ async function consoleOf(node: FileNode, ...options: string[]) {
 }
 
 test('every way of revoking says that a workload can enroll again, and how to stop that', async () => {
+  allowWarnings('workloads hold');
   const { node, enroll, serial, account } = await setUp();
   const page = await consoleOf(node, '--role', 'administrator');
   const dialog = await page(`certificates/${serial}`);
@@ -75,6 +76,7 @@ test('every way of revoking says that a workload can enroll again, and how to st
 });
 
 test('a workload whose account is deactivated is not said to come back', async () => {
+  allowWarnings('workloads hold');
   const { node, enroll, serial, account } = await setUp();
   await enroll();
   for (const args of [
@@ -131,6 +133,7 @@ test('an operator who cannot see accounts learns that the holder may come back',
 });
 
 test('certificates with a compromised key are listed once, and are not said to renew', async () => {
+  allowWarnings('the compromised key is also');
   const { node } = await setUp();
   const key = await createKey(node, '--shared');
   const device = await new Device('r1.net.test').enroll(node, key);

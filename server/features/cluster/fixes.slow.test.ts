@@ -9,6 +9,8 @@ import { SHUTDOWN_GRACE_MS } from './restart-grace.ts';
 import { FileNode } from './testing/file-node.ts';
 import { byName, withAddresses } from './testing/resolver.ts';
 
+allowWarnings('node permanently removed');
+
 const LOG = '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"';
 
 const test = fixSuite();
@@ -102,7 +104,7 @@ async function errorsOf({ server: { health } }: FileNode): Promise<readonly stri
 }
 
 test('a member that has lost its [gossip] section gets it back', async () => {
-  allowWarnings('node permanently removed', 'gossip-missing');
+  allowWarnings('gossip-missing');
   for (const node of Object.values(await pair())) {
     const { text } = node;
     await loseGossip(node);

@@ -12,6 +12,7 @@ import { answerJoinRequest } from '../../../io/peer/channel/join-config.ts';
 import { openSigner } from '../../../io/pki/signer/open.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { NO_LOOPBACK_RANGE } from '../../../tools/rig/requirements.ts';
 import { firstSecret } from '../../ca/files/cluster-secret-file.ts';
 import { runCommand } from '../../cli/testing/command.ts';
@@ -92,6 +93,7 @@ useCheapPassphrases(test);
 test.after.each(() => process.chdir(home));
 
 test("an invitation gives each setting its own file, and this host's address", async () => {
+  allowWarnings('the password of the keys');
   const contents = createHost(tempDir(), 'old', OLD_HOST);
   const loaded = loadConfig('akamu.toml', 'none');
   assert.ok(loaded.ok);

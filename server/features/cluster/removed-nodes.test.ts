@@ -11,6 +11,13 @@ import { distinct } from '../../testing/distinct-host.ts';
 import { fixSuite, jumpClock, skipTime } from '../../testing/fixes.ts';
 import { FileNode } from './testing/file-node.ts';
 
+allowWarnings(
+  'ca: the certificate of',
+  'node permanently removed',
+  'the server certificate is not valid yet',
+  'this node was removed from the cluster',
+);
+
 const CODE = 'removed-node-serving';
 const PAUSE_MS = 10_000;
 const TTL_MS = 604_800_000;
@@ -68,10 +75,9 @@ async function withRemovedUrl(
 
 test('nodes that have removed each other report that, until they have rejoined', async () => {
   allowWarnings(
-    'node permanently removed',
-    'ca: the certificate of',
-    'the server certificate is not valid yet',
-    'this node was removed from the cluster',
+    'X-Akamu-Node-Id belongs to a removed node',
+    'a peer reports that this node was removed',
+    'the nodes listed as removed will',
     'peer handshake failed authentication',
   );
   const { a, b, ids } = await pair();

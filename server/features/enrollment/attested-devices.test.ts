@@ -39,7 +39,7 @@ async function enroll(node: FileNode, serial: string): Promise<string> {
 }
 
 test('config check fails while attested devices would stop renewing by default', async () => {
-  allowWarnings('devices-cannot-renew');
+  allowWarnings('attested device of CA', 'devices-cannot-renew');
   const node = await singleNode('[attestation]\napple_roots = ["vendor.der"]\n');
   writeFileSync('vendor.der', VENDOR.der);
   const allow = (line: string) => node.edit((text) => text.replace(/(?<=der"\]\n).*/s, line));

@@ -194,7 +194,7 @@ test('a certificate that cannot renew gets the challenge, so the device can enro
 });
 
 test('simpleenroll does not turn a device away while a peer may know its certificate', async () => {
-  allowWarnings('request failed');
+  allowWarnings('may be incomplete', 'request failed');
   const a = await (await withEst(await FileNode.create())).start();
   const b = await withEst(await a.addPeer());
   await b.restart();

@@ -82,6 +82,7 @@ test('each withdrawal says what a device with its own key can still do', async (
 });
 
 test('and what a shared key can still do', async () => {
+  allowWarnings('EST devices hold');
   const node = await estNode();
   const key = await createKey(node, '--kid', 'fleet', '--shared');
   const [one, two] = await Promise.all(
@@ -103,6 +104,7 @@ test('and what a shared key can still do', async () => {
 });
 
 test('a recall says that it cannot notify a device, and notices its renewal', async () => {
+  allowWarnings('EST devices hold');
   const node = await estNode();
   const device = await new Device('r1.net.test').enroll(node, await createKey(node));
   await akamu(node, 'cert', 'create', 'nas.test');

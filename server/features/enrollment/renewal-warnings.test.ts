@@ -14,7 +14,7 @@ description = "Routers"
 description = "Servers"`;
 
 test('an imposed profile is reported with its devices, until the advice is followed', async () => {
-  allowWarnings('devices-cannot-renew');
+  allowWarnings('EST device with the profile', 'devices-cannot-renew');
   const node = await (await withEst(await singleNode(), PROFILES)).start();
   const said = async (...args: string[]) => (await akamu(node, ...args)).replace(/\s+/g, ' ');
   const finding = async () => {
@@ -57,6 +57,7 @@ test('an imposed profile is reported with its devices, until the advice is follo
 });
 
 test('an imposed profile is not blamed for a device that could not renew without it either', async () => {
+  allowWarnings('EST device with the profile');
   const node = await (await withEst(await singleNode(), PROFILES)).start();
   await new Device('r1.net.test').enroll(node, await createKey(node), {
     path: '/.well-known/est/router/simpleenroll',
@@ -69,6 +70,7 @@ test('an imposed profile is not blamed for a device that could not renew without
 });
 
 test("a new root's name constraints are reported in its plan, and before its key takes over", async () => {
+  allowWarnings('EST device of CA');
   const node = await (await withEst(await singleNode('name_constraints = []'))).start();
   const key = await createKey(node, '--shared');
   for (const name of ['r1.east.net.test', 'r2.west.net.test'])
@@ -89,6 +91,7 @@ test("a new root's name constraints are reported in its plan, and before its key
 });
 
 test('eab create warns of a grant that the name constraints rule out', async () => {
+  allowWarnings('name constraints or the name policy');
   const node = await (await singleNode('name_constraints = ["net.test", "acme.test"]')).start();
   const output = await akamu(node, 'eab', 'create', '--grant', '*.test,other.example');
   assert.match(output, /warning: .* from certifying other\.example;/);

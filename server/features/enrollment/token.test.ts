@@ -48,7 +48,7 @@ async function problems(node: FileNode): Promise<readonly string[]> {
 }
 
 test('a section that the policy closes loads, but fails the check and is a finding', async () => {
-  allowWarnings('config-blocks-clients');
+  allowWarnings('refuses every token', 'config-blocks-clients');
   const { node } = await setUp();
   const dns = 'names = ["dns:{repo}.ci.test"]';
   node.edit((text) => `${text.replace(/^names.*/m, dns)}\n[policy]\ndenied_names = ["ci.test"]\n`);
@@ -64,6 +64,7 @@ test('a section that the policy closes loads, but fails the check and is a findi
 });
 
 test("a public issuer's tokens are refused until a claim identifies the organization", async () => {
+  allowWarnings('refuses every token');
   const { issuer, node, enroll } = await setUp('jwks_file = "jwks.json"');
   writeFileSync('jwks.json', JSON.stringify(issuer.jwks));
   const iss = 'https://agent.buildkite.com';
@@ -254,6 +255,11 @@ test('a missing key file fails `config check`, but not a start, and a reload can
 });
 
 test('a reload warns of a key file that verifies no token, and still applies', async () => {
+  allowWarnings(
+    'jwks.json has no key that can verify',
+    'jwks.json is not valid JSON',
+    'no such file',
+  );
   const { issuer, node, enroll } = await setUp('jwks_file = "jwks.json"');
   const reload = async () => {
     const { code, err } = await node.run('reload');

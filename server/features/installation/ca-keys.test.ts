@@ -10,6 +10,7 @@ import { fromPem } from '../../../io/pki/pem.ts';
 import { keyFileText, loadKeyFile } from '../../../io/pki/signer/key-file.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { caPaths } from '../../ca/config.ts';
 import {
   firstSecret,
@@ -99,6 +100,11 @@ test('init generates a password, and the first start writes no plain key', async
 });
 
 test('restore encrypts the files of a backup from before the password was set', async () => {
+  allowWarnings(
+    'akamu.toml stays as it',
+    'the backup has only the certificates',
+    'this host has no journal of this',
+  );
   const passphrase = 'the backup passphrase';
   enter(join(directory, 'saved'), {
     'akamu.toml': `[admin]\nlisten_addr = "unix:${directory}/none.sock"\n`,
@@ -126,6 +132,7 @@ test('restore encrypts the files of a backup from before the password was set', 
 });
 
 test('a node that joins gets no plain key, and is told to move the password', async () => {
+  allowWarnings('the password of the keys');
   const passphrase = 'the invitation passphrase';
   const text = `[admin]\nlisten_addr = "unix:${directory}/none.sock"\n${PROTECTED}`;
   enter(join(directory, 'host'), { 'akamu.toml': text, passphrase, password: 'the password' });

@@ -30,6 +30,8 @@ import { plainConfig } from '../ca/plain-config.ts';
 import { issueToServer } from '../own-tls/own-certificate.ts';
 import { checkOn } from './config-check.ts';
 
+allowWarnings('this CA was created with');
+
 const UNIT = readFileSync(new URL('../../../deploy/akamu.service', import.meta.url), 'utf8');
 const HTTPS = 'base_url = "https://ca.example.com:8443"\nlisten_addr = "0.0.0.0:8443"\n';
 const TLS = '[tls]\nenabled = true\n';
@@ -206,7 +208,7 @@ test('the database must be readable, and its cluster secret present', async () =
 });
 
 test("name constraints must allow all of the server's names, also before the CA exists", async () => {
-  allowWarnings('this CA was created with', 'clients will reject');
+  allowWarnings('clients will reject');
   const good = `${HTTPS}${TLS}[ca]\nname_constraints = ["example.com"]`;
   const bad = `former_base_urls = ["https://old.example.org"]\n${good}`;
   for (const passed of [NO_CA_YET, PASSED]) {

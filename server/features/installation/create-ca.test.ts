@@ -57,6 +57,7 @@ function addLab(node: FileNode, settings = ''): void {
 }
 
 test('a node starts only with the CA that the command has created, whose fingerprint it prints', async () => {
+  allowWarnings('base_url points', 'does not exist here');
   const node = await singleNode();
   assert.match(await tryStart(), /cert\.pem is missing.*akamu ca create$/s);
   const check = await node.run('config', 'check');
@@ -213,7 +214,12 @@ test("a second CA gets the default CA's organization and password, and a name of
 });
 
 test('an existing second CA keeps its name and its plain key, which is reported', async () => {
-  allowWarnings('a password is configured');
+  allowWarnings(
+    'base_url points',
+    'issues to all accounts',
+    'pw is readable by other users',
+    'a password is configured',
+  );
   const node = await singleNode();
   addLab(node);
   for (const id of ['default', 'lab']) await create(node, '--ca', id);
@@ -261,6 +267,7 @@ test("the installed service's key credential requires a password, and other cred
 });
 
 test('without a config file, only a start creates the CA, and not if the clock predates the program', async () => {
+  allowWarnings('created a new CA');
   enter(tempDir());
   assert.match((await runCommand(['ca', 'create'])).err, /no config file.*akamu init/);
   const { now } = Date;

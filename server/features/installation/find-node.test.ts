@@ -5,11 +5,14 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { subsets } from '../../../core/testing/combinations.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { type Invocation, operatorPath } from '../../cli/command.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { enter, put } from '../../cli/testing/node-directory.ts';
 import { findNode, logTrial } from './find-node.ts';
 import { thisSystem } from './systemd/system.ts';
+
+allowWarnings('using the trial data');
 
 const before = process.cwd();
 let root = '';
@@ -145,6 +148,7 @@ test('a config file in another directory leads to the CA beside it, except for a
 });
 
 test('a CA in the working directory takes precedence over one beside the config file, with a warning', async () => {
+  allowWarnings('relative paths');
   put({
     'other/akamu.toml': '[ca]\ncert_file = "ca.pem"\nkey_file = "ca.key"',
     'other/ca.pem': '',

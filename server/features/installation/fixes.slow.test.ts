@@ -10,6 +10,14 @@ import { nightlyCheck } from '../backup/nightly-check.ts';
 import { hostWithTimer } from '../backup/testing/timer.ts';
 import type { FileNode } from '../cluster/testing/file-node.ts';
 
+allowWarnings(
+  'held withdrawals discarded',
+  'journal replayed',
+  'journal-held',
+  'journal-replaced',
+  'the database has lost',
+);
+
 const JOURNALS = "Jo's journals";
 
 const test = fixSuite();
@@ -39,14 +47,7 @@ test('no backup of the keys', async () => {
 });
 
 test('daily backups that have stopped', async () => {
-  allowWarnings(
-    'held withdrawals discarded',
-    'journal replayed',
-    'journal-held',
-    'journal-replaced',
-    'the database has lost',
-    'backups-stopped',
-  );
+  allowWarnings('backups-stopped');
   const node = await backedUp();
   for (const day of [1, 2]) {
     await node.server.health.refresh();

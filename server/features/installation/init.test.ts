@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { ignoredOptions, runCommand } from '../../cli/testing/command.ts';
 import type { Config } from '../../config/config.ts';
 import { exampleConfig } from '../../config/example.ts';
@@ -113,6 +114,7 @@ test('a trial for localhost proposes loopback', async () => {
 });
 
 test('an existing CA keeps its name, and init does not ask for another', async () => {
+  allowWarnings('--ca-name has no effect');
   mkdirSync('data/ca', { recursive: true });
   writeFileSync('data/ca/cert.pem', HOUSE_CA);
   const { err, asked } = await initWith(['', 'ca.test', '', '', '']);

@@ -8,6 +8,7 @@ import { createNodeDirectory } from '../../../io/files/ownership.ts';
 import { readPassphrase } from '../../../io/files/passphrase.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { unsyncedAfter, withDisk } from '../../../io/testing/unsynced.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { caPaths } from '../../ca/config.ts';
 import { loadIfPresent } from '../../ca/files/open.ts';
 import { runCommand } from '../../cli/testing/command.ts';
@@ -51,6 +52,7 @@ test("the operator's password is on disk by the time the first key is encrypted"
 });
 
 test('a restore syncs the files that the operator has just put in place', async () => {
+  allowWarnings('this host has no journal of this');
   put({ 'akamu.toml': '' });
   createCas();
   const store = await openStore(SCHEMA, configAt().database, { mustExist: false });

@@ -8,6 +8,7 @@ import { FileNode } from '../cluster/testing/file-node.ts';
 const test = fixSuite();
 
 test('config check and reload say that their prediction may be incomplete', async () => {
+  allowWarnings('may be incomplete');
   const a = await (await FileNode.create()).start();
   const b = await a.addPeer();
   await a.until('list its peer', () => a.text.includes(b.url));

@@ -1,5 +1,6 @@
 import * as assert from 'uvu/assert';
 import type { Reader } from '../../../io/store/reader.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import type { Config } from '../../config/config.ts';
 import { fixSuite, singleNode } from '../../testing/fixes.ts';
 import { onEachDatabase } from '../certificates/queries/testing/databases.ts';
@@ -44,6 +45,12 @@ test('without a database, only a likely mistake is reported', async () => {
 });
 
 test('config check, reload and status report it, until its key exists', async () => {
+  allowWarnings(
+    'base_url points',
+    'does not exist here',
+    'policy.accounts.Manual',
+    'policy.bindings.fleet',
+  );
   const node = await singleNode('[policy.accounts.Manual]\n[policy.bindings.fleet]');
   assert.match(await akamu(node, 'config', 'check'), 'did you mean [policy.accounts.manual]?');
   await node.start();

@@ -10,11 +10,20 @@ import { issue, problems } from './testing/host.ts';
 import { filesOf, restore, revokeAfterBackup } from './testing/restore.ts';
 import { lose } from './testing/rows.ts';
 
+allowWarnings('a restore would be refused');
+
 useCheapPassphrases(test);
 
 test('a restore says what it loses, and a better backup is kept until the loss is accepted', () =>
   withHost(async (host) => {
-    allowWarnings('data-loss', 'journal replayed', 'the database has lost');
+    allowWarnings(
+      'may be incomplete',
+      'the backup is missing changes made',
+      'the backup is missing',
+      'data-loss',
+      'journal replayed',
+      'the database has lost',
+    );
     await revokeAfterBackup(host);
     await issue(host.node);
     writeFileSync(host.path('passphrase'), 'twelve chars');
@@ -46,7 +55,12 @@ test('a restore says what it loses, and a better backup is kept until the loss i
 
 test('the last backup from before rows were lost is kept, and a later one is incomplete', () =>
   withHost(async (host) => {
-    allowWarnings('database records are missing or corrupted', 'journal replayed');
+    allowWarnings(
+      'the backup is missing some rows',
+      'this backup is incomplete',
+      'database records are missing or corrupted',
+      'journal replayed',
+    );
     await revokeAfterBackup(host);
     await host.stop();
     filesOf(host).sql(lose('certificate'));
@@ -58,6 +72,12 @@ test('the last backup from before rows were lost is kept, and a later one is inc
 
 test('a restore warns of a journal that is damaged, older than the backup or missing', () =>
   withHost(async (host) => {
+    allowWarnings(
+      'the backup is missing changes made',
+      'the backup is newer than the journal',
+      'the journal is damaged',
+      'this host has no journal of this',
+    );
     await host.startOnce();
     const { journal } = filesOf(host);
     const older = readFileSync(journal);

@@ -10,7 +10,11 @@ import { filesOf, restore, revokeAfterBackup } from './testing/restore.ts';
 
 test('journal forget needs a confirmation, and a stopped node that has not replayed', () =>
   withHost(async (host) => {
-    allowWarnings('journal replayed', 'the database has lost');
+    allowWarnings(
+      'the backup is missing changes made',
+      'journal replayed',
+      'the database has lost',
+    );
     const serial = await revokeAfterBackup(host);
     assert.match(await host.run('journal forget --yes'), /^1 .*the node is running/);
     await host.stop();
@@ -27,7 +31,13 @@ test('journal forget needs a confirmation, and a stopped node that has not repla
 
 test("a rehearsal's withdrawals are held until an operator confirms a choice", () =>
   withHost(async (host) => {
-    allowWarnings('journal replayed', 'the database has lost');
+    allowWarnings(
+      'the backup is missing changes made',
+      'the next start will not apply',
+      'this host has no journal of this',
+      'journal replayed',
+      'the database has lost',
+    );
     const serial = await revokeAfterBackup(host);
     await host.stop();
     rmSync(filesOf(host).journal);

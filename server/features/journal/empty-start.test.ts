@@ -15,6 +15,8 @@ import * as assert from 'uvu/assert';
 import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
 
+allowWarnings('no server is listening');
+
 const REFUSAL = /has run before, but the database .* is empty/s;
 
 test.after.each(() => FileNode.stopAll());
@@ -99,7 +101,7 @@ test("another node's journal does not count", async () => {
 });
 
 test('a journal that would only be held does not count, but can be applied', async () => {
-  allowWarnings('no server is listening', "stopped waiting for the cluster's data");
+  allowWarnings("stopped waiting for the cluster's data");
   const node = await stoppedNode();
   const [own] = filesOf(node, 'ca/journal-*');
   renameSync(own!, own!.replace(/log$/, '1.earlier'));
@@ -137,7 +139,7 @@ test('a node with a peer or existing_cluster starts, and waits for the data', as
 });
 
 test('having waited for a peer does not lift the guard, but giving up does', async () => {
-  allowWarnings("stopped waiting for the cluster's data");
+  allowWarnings('may be incomplete', "stopped waiting for the cluster's data");
   const [peer, node] = [await FileNode.create(), await stoppedNode()];
   const { text } = node;
   const wait = async () => {

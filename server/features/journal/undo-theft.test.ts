@@ -28,6 +28,10 @@ async function revokedSerials({ file, data }: FileNode): Promise<readonly string
 
 test("the thief's revocation is undone, and their certificate stays revoked", async () => {
   allowWarnings(
+    'may be incomplete',
+    'other nodes still have these changes',
+    'the backup is missing changes made',
+    'the backup is missing',
     'held withdrawals discarded',
     'journal replayed',
     'message cannot be decrypted',

@@ -33,6 +33,8 @@ import { NOTIFICATION_CHECKS } from './checks.ts';
 import { Notifier } from './job.ts';
 import { buildMessage } from './message.ts';
 
+allowWarnings('cannot send notification', 'certificates-overdue', 'notification-undelivered');
+
 const MINUTE_MS = 60_000;
 const DISK_SPACE = { freeBytes: 50e9, diskBytes: 100e9 };
 const directory = tempDir();
@@ -190,12 +192,7 @@ test('after a clock that was ahead is corrected, an overdue certificate is repor
 });
 
 test('a failed database is reported once without that database, and again if it recurs', async () => {
-  allowWarnings(
-    'cannot send notification',
-    'certificates-overdue',
-    'notification-undelivered',
-    'database-unavailable',
-  );
+  allowWarnings('database-unavailable');
   const engine = { unreadyReason: 'disk I/O error' as string | undefined, isDatabaseDown: true };
   const side = () => (engine.unreadyReason ? 'stopped' : member.engine.operator());
   const look = node(byHook, DISK_SPACE, side, engine);

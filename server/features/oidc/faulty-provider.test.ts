@@ -235,6 +235,7 @@ test('without the provider, a node starts, issues and reports it', () =>
 
 test('undoing changes without questions does not lock out people who have only logged in', () =>
   withProvider(async (node, provider) => {
+    allowWarnings('a stolen node can forge times', 'kept operator oidc', 'kept role oidc');
     const { text, operator, credential } = newToken();
     const admin = { operator, credential, name: 'admin', role: 'administrator' } as const;
     await (node.engine.operator() as OperatorSide).command({ kind: 'create-operator', ...admin });

@@ -13,6 +13,7 @@ import * as assert from 'uvu/assert';
 import type { Log } from '../../../io/log.ts';
 import { PeerClient } from '../../../io/peer/https-client.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { ENTRY_POINT } from '../../../tools/rig/akamu-process.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { ServerProcess } from '../../../tools/rig/server-process.ts';
@@ -192,6 +193,7 @@ test('certificate files are reread, and the last good ones outlast a broken upda
 });
 
 test('a server uses the policy for syslog and both channels, and notify test reports', async () => {
+  allowWarnings('base_url points');
   let syslogged = '';
   const received: string[] = [];
   const syslog = createTlsServer({ ...identity, ca: ca.rootPem!, requestCert: true }, (socket) => {

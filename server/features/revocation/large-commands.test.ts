@@ -114,6 +114,7 @@ test('an import and an export of an archive', async () => {
 });
 
 test('an import that would fill a gossip delta is sent in smaller batches', async () => {
+  allowWarnings('lines were skipped');
   const fillings = [
     { count: PAGE.records, length: 0 },
     { count: 20, length: PAGE.bytes / 20 },
@@ -129,6 +130,7 @@ test('an import that would fill a gossip delta is sent in smaller batches', asyn
 });
 
 test('an import keeps two batches in flight, but sends the last one alone', async () => {
+  allowWarnings('lines were skipped');
   const file = fileWith('batches.jsonl', '{"pem":null}\n'.repeat(3 * BATCH_ITEMS + 1));
   const inFlight: number[] = [];
   let open = 0;
@@ -164,6 +166,7 @@ test('an index.txt that would fill a gossip delta is sent in smaller batches', a
 });
 
 test('vouching for lines of index.txt', async () => {
+  allowWarnings('lists valid certificates whose files');
   const lines = numberedIds(2 * VOUCH_PAGE + 1, '0c').map(
     (serial) => `V\t491231000000Z\t\t${serial}\tunknown\t/CN=a\n`,
   );
@@ -232,6 +235,7 @@ test('an import of a CRL, which counts as evidence only after its last entry', a
 });
 
 test('a list, an export and a recall of certificates', async () => {
+  allowWarnings('revocations without a certificate', 'the recall r has');
   const serials = numberedIds(Math.max(MAX_ITEMS, RECALL_PAGE) + 1, '0e');
   await importCertificates(member, serials, () => 'a.test');
   assertSameList(await listed('--name', 'a.test'), serials, 'the list');

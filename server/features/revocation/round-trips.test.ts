@@ -195,6 +195,7 @@ test('lists, the CSV export and the SQL view name each reason', async () => {
 });
 
 test('a reason can be given by its code, as the SQL view shows it', async () => {
+  allowWarnings('the key is not blocked unless you');
   const member = await start('codes');
   const expected = Object.values(CODES).map((reason) => ({
     serial: `${10 + reason}`,

@@ -14,6 +14,8 @@ import { Member } from '../../testing/member.ts';
 import { akamuAt, currentCrl, runRecallJob } from './testing/commands.ts';
 import { importCertificates } from './testing/imported.ts';
 
+allowWarnings('imports-uncovered');
+
 const ALL = numberedIds(300, '0a');
 const isHit = (index: number): boolean => index % 5 === 0;
 const HIT = ALL.filter((_, index) => isHit(index));
@@ -141,7 +143,7 @@ suiteInChromium('an incident in the console', (test, start) => {
 
   test('an auditor is offered neither, and is refused a preview and its requests', () =>
     withIncident(start, async (visit, other) => {
-      allowWarnings('imports-uncovered', 'access denied');
+      allowWarnings('access denied');
       await preview(visit, 'revoke', '*.dmz.test');
       await akamuAt(visit.node, ['operator', 'role', 'jane', '--role', 'auditor']);
       await visit.pressOn('[data-batch]');

@@ -87,6 +87,7 @@ test("a device's certificate and account lead to all of that account's certifica
 });
 
 test('a preview has the selection and the warnings of the command', async () => {
+  allowWarnings('only a partial match');
   const node = await (await singleNode()).start();
   for (const name of ['ann.test', 'joann.test', 'bob.test']) await create(node, name);
   const { follow, open } = await consoleOf(node, 'ca_operations');

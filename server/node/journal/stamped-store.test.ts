@@ -12,6 +12,8 @@ import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { hasReached, STAMP, type Stamp, versionOf } from './lines.ts';
 import { expectJournal, type Recorder, readStamp, StampedStore } from './stamped-store.ts';
 
+allowWarnings('it was replaced by an older copy');
+
 const GONE_BACK = 'replaced by an older copy';
 const KIND = 'compromised-key';
 const made = first('000000000001-0000-a', { atMs: 1 });
@@ -214,7 +216,7 @@ test('a read sees exactly the commits that were requested before it', async () =
 });
 
 test('a withdrawal that the database rejects is not journaled', async () => {
-  allowWarnings('it was replaced by an older copy', 'disk full');
+  allowWarnings('disk full');
   const { store, recorder, database } = await open();
   database.failNextCommit('disk full');
   assert.match(await OPERATIONS.withdrawal(store, 1).then(() => 'resolved', String), 'disk full');

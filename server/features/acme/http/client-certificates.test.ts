@@ -28,6 +28,8 @@ import { issueToOperator } from '../../own-tls/operator-certificate.ts';
 import { identitySource } from '../../own-tls/server-identity.ts';
 import { admitClients, clientTrust } from './client-certificates.ts';
 
+allowWarnings('client certificate rejected');
+
 const directory = tempDir();
 const NOW_MS = Date.now();
 const [own, others] = [caNamed('own'), caNamed('others')];
@@ -162,7 +164,7 @@ test('if our CA is a root, the other CAs that it has signed are not trusted', ()
 });
 
 test('CAs from files are trusted, including after the files change', () => {
-  allowWarnings('client certificate rejected', 'cannot read the client CA certificates');
+  allowWarnings('cannot read the client CA certificates');
   const file = join(directory, 'clients.pem');
   writeFileSync(file, others.rootPem!);
   return withListener(`ca_files = ["${file}"]`, async (attempt, tls, lines) => {

@@ -10,6 +10,12 @@ import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { certify, crlFile, day, pemOf, type TestCa } from '../../../ca/testing/pki.ts';
 import { type Host, withHost } from '../testing/host.ts';
 
+allowWarnings(
+  'clients would reject',
+  'imported certificate that may have',
+  'this CA was created with',
+);
+
 const REFUSED = /^1 .*no terminal to confirm on.*pass --yes.*the CA was not changed/;
 
 /** Starts a CA that has issued one certificate. */
@@ -61,7 +67,13 @@ for (const state of ['running', 'stopped']) {
 
 test('a CRL that breaks certificates needs --yes with a chain, but not on its own', () =>
   withHost(async (host) => {
-    allowWarnings('this CA was created with', 'ca-revoked', 'intermediate revoked');
+    allowWarnings(
+      'this breaks the chain',
+      'this permanently revokes',
+      'this stops CA main from issuing',
+      'ca-revoked',
+      'intermediate revoked',
+    );
     const root = certify('Root');
     const issuing = certify('CA', { by: root });
     await startCa(host, issuing, root);

@@ -9,6 +9,8 @@ import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { ignoredOptions } from '../../../cli/testing/command.ts';
 import { type OldRoot, OWN_SERIAL, withOldRoot } from '../testing/old-root.ts';
 
+allowWarnings('this CA was created with');
+
 const test = skipIf(suite(), NO_OPENSSL);
 const ROOT = '--root-key @root.key';
 
@@ -68,7 +70,7 @@ test('a CA that is its own root needs no root key', () =>
 
 test('ca sign and ca root-list warn of an option that depends on another', () =>
   withOldRoot(async (old) => {
-    allowWarnings('this CA was created with', 'ca-revoked', 'intermediate revoked');
+    allowWarnings('ca-revoked', 'intermediate revoked');
     await old.start();
     old.pki.run(
       ...'req -new -newkey ed25519 -nodes -subj /CN=sub -keyout sub.key -out sub.csr'.split(' '),

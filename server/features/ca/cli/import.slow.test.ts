@@ -35,6 +35,8 @@ import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
 import { rootMetadata } from '../installed-certificates.ts';
 
+allowWarnings('this CA was created with');
+
 const test = skipIf(suite(), NO_OPENSSL);
 
 const directory = tempDir();
@@ -225,7 +227,7 @@ test('a self-signed issuing CA is renewed with its own key', async () => {
 });
 
 test("a renewal marks easy-rsa's basicConstraints as critical", async () => {
-  allowWarnings('this CA was created with', 'ca: the certificate of');
+  allowWarnings('ca: the certificate of');
   const host = new Host('lenient');
   host.root = host.pki.certify('own', { days: 60, extensions: ['basicConstraints=CA:TRUE'] });
   host.use('own');

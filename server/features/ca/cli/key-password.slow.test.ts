@@ -9,6 +9,8 @@ import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { type OldRoot, withOldRoot } from '../testing/old-root.ts';
 
+allowWarnings('this CA was created with');
+
 const test = skipIf(suite(), NO_OPENSSL);
 const RENEW = 'ca renew --root-key @root.enc';
 
@@ -78,7 +80,7 @@ test('the keys of ca import and ca new-root have options of their own', () =>
 
 test("a key in next_key_files gets the node's password from ca encrypt", () =>
   withOldRoot(async (old) => {
-    allowWarnings('this CA was created with', 'cannot open a key');
+    allowWarnings('cannot open a key');
     setNodePassword(old);
     await old.run('ca encrypt');
     old.pki.certify('next');

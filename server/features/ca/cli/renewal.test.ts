@@ -63,7 +63,12 @@ test("a renewed root replaces the old one, not another CA's", async () => {
 });
 
 test('an issuing certificate is revoked by serial prefix, and an unknown one is reported', async () => {
-  allowWarnings('ca-revoked', 'intermediate revoked');
+  allowWarnings(
+    'not a known intermediate certificate',
+    'this stops CA main from issuing',
+    'ca-revoked',
+    'intermediate revoked',
+  );
   const member = await Member.start({ directory: at('running'), name: 'a' });
   const files = join(at('running'), 'ca');
   writeFileSync(

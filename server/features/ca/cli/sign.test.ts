@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { fixSuite, singleNode } from '../../../testing/fixes.ts';
@@ -34,6 +35,7 @@ async function signed(node: FileNode, ...options: string[]) {
 }
 
 test('a CA without constraints needs the option, also for a dry run and a renewal', async () => {
+  allowWarnings('it names no CRL', 'the renewal also permits all DNS');
   const node = await (await singleNode('name_constraints = []')).start();
   for (const options of [[], ['--dry-run'], ['--any-uri']]) await refused(node, ...options);
   for (const blank of ['', ' ', ',']) await refused(node, '--name-constraints', blank);
@@ -46,6 +48,7 @@ test('a CA without constraints needs the option, also for a dry run and a renewa
 });
 
 test("the root's constraints are copied, even if the setting no longer has them", async () => {
+  allowWarnings('it names no CRL');
   const node = await (await singleNode('name_constraints = ["test", "10.0.0.0/8"]')).start();
   node.edit((text) => text.replace(/name_constraints.*/, ''));
   const { nameConstraints, allowsAnyUri } = await signed(node);

@@ -15,6 +15,8 @@ import { standInValidator } from '../../../testing/member.ts';
 import { FileNode } from '../../cluster/testing/file-node.ts';
 import { akamu, Device, json, send, withEst } from '../../enrollment/testing/device.ts';
 
+allowWarnings('issuance failed');
+
 const test = fixSuite();
 const PROFILES = `former_base_urls = ["https://old.pki.example.com", "https://[2001:db8::1]:8443"]
 [profiles.providers.local]
@@ -85,7 +87,7 @@ require_profile = false`);
 });
 
 test("the same holds for a peer's host, which only the cluster knows", async () => {
-  allowWarnings('issuance failed', 'shared settings differ between nodes');
+  allowWarnings('shared settings differ between nodes');
   const { node, desk } = await start();
   const body = { names: ['node2.test'] };
   await desk.ok(...create(body));

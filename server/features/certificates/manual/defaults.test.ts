@@ -11,6 +11,7 @@ import { subsets } from '../../../../core/testing/combinations.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { runExpecting } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { configText } from '../../../testing/installation.ts';
@@ -89,6 +90,14 @@ test("an order's lifetime is the requested one, or else its profile's, or else i
 });
 
 test("an operator's options come first, then the renewed certificate, its profile and its CA", async () => {
+  allowWarnings(
+    'the renewal drops extended key usage',
+    'the renewal drops key usage',
+    'the renewal has another issuer',
+    'the renewal is valid',
+    'the renewal replaces CRL location',
+    'the renewal replaces OCSP location',
+  );
   for (const [created, renewed, ...expected] of [
     ['', '', 'main 50', 'main 50'],
     ['--days 10', '--ca lab', 'main 10', 'lab 40'],

@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { adminConfig, runCommand } from '../../../cli/testing/command.ts';
 import type { Viewer } from '../../../console/frame.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
@@ -16,6 +17,7 @@ const VIEWER = { caller: { role: 'administrator' }, routes: MANUAL_ROUTES } as u
 
 test('a renewal warns exactly if the old certificate stays unrenewed', () =>
   withMembers(async (start, _, directory) => {
+    allowWarnings('the old certificate belongs', 'the renewal adds extended key usage');
     const node = await start('a');
     const config = adminConfig(directory, node.port);
     const client = new AcmeClient();

@@ -6,6 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
 import { configText } from '../../../testing/installation.ts';
@@ -15,6 +16,7 @@ import { resolveName } from './changes.ts';
 
 test('nodes are shown and selected by name, but undoing without questions needs an ID', () =>
   withMembers(async (start) => {
+    allowWarnings('a stolen node can forge times');
     const member = await start('alpha', { gossip: {} });
     const { text, operator, credential } = newToken();
     const jane = { operator, credential, name: 'jane', role: 'administrator' } as const;
@@ -29,6 +31,7 @@ test('nodes are shown and selected by name, but undoing without questions needs 
 
 test('too many CA changes to check are kept, and do not hold up the other changes', () =>
   withMembers(async (start, _, directory) => {
+    allowWarnings('a stolen node can forge times', 'kept ca-key CA other');
     const member = await start('alpha', { gossip: undefined });
     const { command } = member.engine.operator() as OperatorSide;
     const issuers = Array.from({ length: 1001 }, (_, number) => {

@@ -128,6 +128,7 @@ listen_only_when_ready = true
 });
 
 test('--address has an effect only on a node that has no address yet', async () => {
+  allowWarnings('--address has no effect');
   assert.equal(ignoredOptions(invited.err), []);
   newHost({ 'akamu.toml': `[admin]\nlisten_addr = "127.0.0.1:${unusedPort}"\n` });
   createCas();

@@ -11,18 +11,19 @@ import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { descriptorOf, exchange, rotate } from '../../../testing/rotation.ts';
 
+allowWarnings(
+  'audit log forked after a restore',
+  'message cannot be decrypted',
+  'the database has lost',
+  'verify_and_open response failed',
+);
+
 /** Messages a node has refused, by reason. */
 function refusals(member: Member): readonly string[] {
   return member.metrics().match(/^akamu_gossip_refusals_total\{.*$/gm) ?? [];
 }
 
 test('a peer that has only a retired key reconnects, if both nodes know each other', async () => {
-  allowWarnings(
-    'audit log forked after a restore',
-    'message cannot be decrypted',
-    'the database has lost',
-    'verify_and_open response failed',
-  );
   await withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });

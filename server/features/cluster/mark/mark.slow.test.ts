@@ -13,6 +13,8 @@ import { runCommand } from '../../../cli/testing/command.ts';
 import { configAt } from '../../../cli/testing/node-directory.ts';
 import { FileNode } from '../testing/file-node.ts';
 
+allowWarnings('no server is listening', 'shared settings differ between nodes');
+
 const MARK = 'existing_cluster = true';
 const NO_CA = /cert\.pem is missing/;
 
@@ -107,12 +109,7 @@ test('the first node is marked once another has joined, and survives the loss of
 });
 
 test("marking neither applies nor hides the operator's edits", async () => {
-  allowWarnings(
-    'no server is listening',
-    'shared settings differ between nodes',
-    'node permanently removed',
-    'setting changed',
-  );
+  allowWarnings('node permanently removed', 'setting changed');
   const first = await firstNode();
   first.edit((text) => `${text}fan_out = 2\n`);
   reload(first);

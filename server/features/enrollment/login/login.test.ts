@@ -27,6 +27,8 @@ import { mergedClaims } from './flow.ts';
 import { CACHE_MS } from './provider.ts';
 import { TURN_LIMITS } from './turns.ts';
 
+allowWarnings('request failed');
+
 const test = fixSuite();
 const provider = new FaultyProvider();
 const LIMITS = { ...TURN_LIMITS };
@@ -446,7 +448,7 @@ test('a login counts against the rate limits', async () => {
 });
 
 test('operators see a person, who can return after a lost laptop but not after leaving', async () => {
-  allowWarnings('request failed', 'issuance failed');
+  allowWarnings('these certificates', 'issuance failed');
   const node = await start();
   const serial = unpack(await logIn(node)).leaf.serialNumber.toLowerCase();
   const { account, enrollment, person, workload } = await json(node, 'cert', 'show', serial);

@@ -1,12 +1,15 @@
 // Shutting a person out: which certificates their address selects, and the advice that goes with it.
 
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { FaultyProvider } from '../../../../tools/rig/faulty-provider.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import { fixSuite, singleNode } from '../../../testing/fixes.ts';
 import type { FileNode } from '../../cluster/testing/file-node.ts';
 import { akamu, json, withEst } from '../../enrollment/testing/device.ts';
 import { begin, end, JANE, peopleSettings, unpack } from '../../enrollment/testing/person.ts';
+
+allowWarnings('these certificates');
 
 const test = fixSuite();
 const provider = new FaultyProvider();
@@ -33,6 +36,7 @@ async function selected(node: FileNode, user: string, ...more: string[]): Promis
 }
 
 test("an address selects its person's certificates under earlier and later addresses", async () => {
+  allowWarnings('valid certificates under another');
   const node = await start();
   const serials = [];
   for (const user of ['jane.doe', 'jane', 'jane.roe']) serials.push(await logInAs(node, '1', user));
@@ -50,6 +54,7 @@ test("an address selects its person's certificates under earlier and later addre
 });
 
 test('an address also selects what its person has from a login that never had it', async () => {
+  allowWarnings('valid certificate under another');
   const node = await start();
   const serials = [await logInAs(node, '1', 'jane.doe', 'wifi'), await logInAs(node, '1', 'jane')];
   await logInAs(node, '2', 'john', 'wifi');
@@ -57,6 +62,11 @@ test('an address also selects what its person has from a login that never had it
 });
 
 test('an address that has passed to a new person selects no other certificate of the earlier one', async () => {
+  allowWarnings(
+    'more than one person has logged',
+    'valid certificate of another login',
+    'valid certificate under another',
+  );
   const node = await start();
   const earlier = await logInAs(node, '1', 'jane');
   await logInAs(node, '1', 'jane.roe');
@@ -77,6 +87,7 @@ test('a mistyped address suggests no colleague, and a whole one is no serial num
 });
 
 test('account deactivate names the holder, and asks only at a terminal', async () => {
+  allowWarnings('this person could never log in again');
   const node = await start();
   for (const user of ['ann', 'joann']) await logInAs(node, user, user);
   const accounts = async () => (await json(node, 'account', 'list', '--state', 'valid')).items;

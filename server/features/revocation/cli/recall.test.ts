@@ -13,11 +13,14 @@ import {
   readAuthorityKeyIdentifier,
 } from '../../../../io/pki/x509/extension-reader.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { adminConfig, type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
 import { isWithdrawn } from '../revocation-cache.ts';
 import { runRecallJob } from '../testing/commands.ts';
+
+allowWarnings('only a partial match');
 
 const HOUR_MS = 3_600_000;
 const directory = tempDir();
@@ -84,7 +87,7 @@ function listLengths(recall: string): Promise<number[]> {
 test('invalid input is a usage error, and an empty selection is reported', async () => {
   for (const [args, expected] of [
     [['cert', 'list', '--progress', 'waiting'], /--progress needs --recall/],
-    [['recall', 'start'], /select certificates with a filter; --ca main selects all/],
+    [['recall', 'start'], /select certificates with a filter; --ca ID selects all/],
     [
       ['recall', 'start', '--ca', 'x', '--revoke-in', 'soon'],
       /--revoke-in must be a number of days/,
@@ -242,6 +245,7 @@ test('a server can tell that its own certificate needs replacing', async () => {
 });
 
 test('a recall stays in the list when some of its certificates are recalled once more', async () => {
+  allowWarnings('these certificates');
   for (const name of ['more', 'more']) await issue(name);
   const of = ['recall', 'start', '--yes', '--name', 'more'];
   assert.is((await akamu(...of, '--as', 'r4')).code, 0);

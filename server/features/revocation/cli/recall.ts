@@ -36,10 +36,7 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   if (typeof reason !== 'number') throw new UsageError(reason);
   const revokeInDays = daysOption(values, 'revoke-in', REVOKE_IN_DAYS);
   if (Object.values(query).every((value) => value === undefined)) {
-    throw new UsageError(
-      `select certificates with a filter; --ca default selects all certificates ` +
-        'of the default CA',
-    );
+    throw new UsageError('select certificates with a filter; --ca ID selects all of one CA');
   }
   const options = {
     name: textOption(values, 'as'),

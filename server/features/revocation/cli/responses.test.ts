@@ -4,9 +4,25 @@ import { test } from 'uvu';
 import { RECALL_PAGE } from '../../../../core/features/revocation/recall.ts';
 import { withStub } from '../../../../io/testing/builtin-stub.ts';
 import { numberedIds } from '../../../../io/testing/parts.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { MAX_REVOKED } from '../actions.ts';
 import { KEYS_AT_ONCE, PREVIEW } from '../selection-warnings.ts';
 import { assertRun, BUG, pageOf, testCases } from '../testing/scripted-server.ts';
+
+allowWarnings(
+  'EST devices hold',
+  'a key is blocked only once its',
+  'cannot list the holder',
+  'cannot list the other certificates',
+  'no certificate or line of index.txt',
+  'the compromised key is also in over',
+  'the compromised key is also',
+  'the compromised keys are also',
+  'the recall old has',
+  'these certificates',
+  'with this name that only index.txt',
+  'workloads hold',
+);
 
 const BULK = 'cert revoke --ca a --yes';
 const RECALL = 'recall start --ca a --as r --yes';

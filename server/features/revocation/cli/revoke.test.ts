@@ -188,6 +188,11 @@ test('a file that is named like a serial number never selects another certificat
 });
 
 test('a line of index.txt without a certificate is revoked as advised, or vouched for', async () => {
+  allowWarnings(
+    'lists valid certificates whose files',
+    'revocations without a certificate',
+    'the key is not blocked unless you',
+  );
   const lines = [
     'V 490101000000Z  0A unknown /CN=leaver',
     'V 490101000000Z  0B unknown /CN=stayer',
@@ -207,6 +212,7 @@ test('a line of index.txt without a certificate is revoked as advised, or vouche
 });
 
 test('a hold in index.txt is a revocation, and is reported if its certificate is missing', async () => {
+  allowWarnings('revocations without a certificate');
   const serial = await issue('held.crt', 'create', 'held.example.com');
   const { notAfterMs } = JSON.parse((await akamu('cert', 'show', serial, '--json')).out);
   const expiry = new Date(notAfterMs).toISOString().replace(/^20|[-T:]|\.\d+/g, '');
@@ -221,6 +227,7 @@ test('a hold in index.txt is a revocation, and is reported if its certificate is
 });
 
 test('revoking by name points to lost certificates, even those that were vouched for', async () => {
+  allowWarnings('lists valid certificates whose files', 'with this name that only index.txt');
   await importLines(
     'V 490101000000Z  1A unknown /CN=J\\xC3\\xBCrgen/O=Example',
     'V 490101000000Z  1B unknown /CN=J\\xC3\\x83\\xC2\\xBCrgen',
@@ -242,6 +249,7 @@ test('revoking by name points to lost certificates, even those that were vouched
 });
 
 test('a serial number that nothing confirms is revoked with a warning', async () => {
+  allowWarnings('no certificate or line of index.txt');
   const { code, err } = await akamu('revoke', '2f', '--without-certificate', '--ca', 'main');
   assert.is(code, 0);
   assert.match(err, 'check it for typos');

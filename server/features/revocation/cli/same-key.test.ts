@@ -6,11 +6,18 @@ import * as assert from 'uvu/assert';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import { UI } from '../../../console/paths.ts';
 import { fixSuite, shell, singleNode } from '../../../testing/fixes.ts';
 import { revokeKeyCommand } from '../../certificates/queries/same-key.ts';
 import type { FileNode } from '../../cluster/testing/file-node.ts';
+
+allowWarnings(
+  'a key is blocked only once its',
+  'only a partial match',
+  'the compromised keys are also',
+);
 
 const COMMAND = /akamu cert revoke --key[ =]\S+ --reason keyCompromise/g;
 const COMPROMISE = '--reason keyCompromise';
@@ -42,6 +49,7 @@ function warnedOf(output: string): readonly string[] {
 }
 
 test('a revocation by serial number or file prints a command that revokes the others', async () => {
+  allowWarnings('the compromised key is also');
   const serial = await shareKey('web', 'mail', 'vpn');
   await shareKey('wiki');
   assert.equal(warnedOf(await shell(node, `akamu revoke ${serial} --reason superseded`)), []);
@@ -61,6 +69,7 @@ test('a revocation by serial number or file prints a command that revokes the ot
 });
 
 test('so does a revocation that fails because no CRL lists it', async () => {
+  allowWarnings('the compromised key is also');
   const serial = await shareKey('web', 'mail');
   node.edit((text) => `${text.replace(/\/(key|cert)\.pem/g, '/new/$1.pem')}id = "new"\n`);
   node.edit((text) => `${text}[server]\ncluster_secret_file = "data/ca/cluster-secret.pem"\n`);
@@ -89,6 +98,7 @@ for (const command of ['cert revoke', 'recall start --revoke-in 1']) {
 }
 
 test('a recall says that a renewal may keep the key', async () => {
+  allowWarnings('these certificates');
   await shareKey('web');
   const recall = 'akamu recall start --name web';
   assert.not.match(await shell(node, recall), 'new keys');

@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import type { Context } from '../../../cli/command.ts';
 import { adminConfig, type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
@@ -108,6 +109,7 @@ test('a filter that matches nothing at all fails, unless its account exists', as
 });
 
 test('a dry run names the certificates, and revokes none', async () => {
+  allowWarnings('only a partial match');
   const plan = async (line: string, value: string) =>
     JSON.parse((await akamu(`cert revoke --dry-run --yes --json${line}`, value)).out).revoked;
   const serials = await plan(' --name', 'ann.test');
@@ -119,6 +121,7 @@ test('a dry run names the certificates, and revokes none', async () => {
 });
 
 test('the preview marks partial matches, and warns of what is narrowly missed', async () => {
+  allowWarnings('only a partial match', 'valid certificate with this name');
   for (const command of ['cert revoke', 'recall start']) {
     const { err } = await akamu(`${command} --name`, 'ann.test');
     assert.match(err, / joann.test \(partial match\)\n.* ann.test\n.* 1 of 2 certificates/);

@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { adminConfig, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
@@ -47,6 +48,7 @@ test('akamu revoke fails with the fix, each time', async () => {
 });
 
 test('a filter counts only the certificates that a CRL lists as revoked', async () => {
+  allowWarnings('only a partial match');
   const { code, err, out } = await akamu('cert revoke --name bulk --yes --json');
   assert.is(code, 1);
   assert.match(err, /no CRL lists it.* 1 certificate revoked, 1 stored but on no CRL $/);
@@ -55,6 +57,7 @@ test('a filter counts only the certificates that a CRL lists as revoked', async 
 });
 
 test('a recall fails only if it would revoke', async () => {
+  allowWarnings('only a partial match', 'these certificates');
   const line = 'recall start --name recalled --yes';
   assert.is((await akamu(line)).code, 0);
   for (const option of ['--revoke-in 7', '--revoke-replaced']) {

@@ -9,6 +9,7 @@ import { DAY_MS } from '../../../../core/lib/time.ts';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { fetchAdmin } from '../../../../tools/rig/admin.ts';
 import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
@@ -16,6 +17,8 @@ import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { outputOf, runCommand } from '../../../cli/testing/command.ts';
 import { UI } from '../../../console/paths.ts';
+
+allowWarnings('imported certificate that may have', 'imported certificates that may have');
 
 const test = skipIf(suite(), NO_OPENSSL);
 const CONFIG = `[ca]
@@ -164,6 +167,7 @@ test('a CRL covers only its scope, and only while it is fresh', async () => {
 });
 
 test('an incomplete CRL gets a warning even without certificates', async () => {
+  allowWarnings('revocations of CA');
   oldCa('-gencrl -out base.pem -crlexts base');
   const output = await akamu('cert import base.pem');
   assert.match(output, 'warning: revocations of CA "default" may be missing: a delta CRL');
@@ -183,6 +187,7 @@ test('a CRL with an entry that cannot be stored covers no certificate', async ()
 });
 
 test('uncovered certificates are a finding until a better CRL arrives', async () => {
+  allowWarnings('may have revocations that no CRL has');
   const output = await akamu('cert import pki/issued');
   assert.match(output, `warning: CA "default" has 2 imported certificates that ${UNCOVERED}`);
   assert.match(output, 'warning: pki/index.txt may have revocations');
@@ -224,6 +229,7 @@ test('an administrator vouches only for what was listed', async () => {
 });
 
 test('index.txt revokes only the certificates that it matches', async () => {
+  allowWarnings('revocations without a certificate', 'revokes serial numbers that belong');
   for (const [name, serial] of [
     ['José', '06'],
     ['renamed', '07'],
@@ -250,6 +256,7 @@ test('index.txt revokes only the certificates that it matches', async () => {
 });
 
 test('--trust-index takes a line without a certificate, but none that contradicts one', async () => {
+  allowWarnings('revokes serial numbers that belong');
   assert.match(await akamu('cert import pki --trust-index default', 2), 'by itself');
   assert.match(await akamu('cert import pki/index.txt --trust-index other', 1), 'one of: default');
   await akamu('cert import pki/index.txt --trust-index default');
@@ -260,6 +267,7 @@ test('--trust-index takes a line without a certificate, but none that contradict
 });
 
 test("a parent's index revokes nothing here, and what its CRL lacks is reported", async () => {
+  allowWarnings('root.txt has revocations that no CRL');
   const { serialNumber, validTo } = new X509Certificate(read('issuing.pem'));
   const expiry = new Date(validTo).toISOString().replace(/^\d\d|[-:T]|\.\d+/g, '');
   const own = `V\t${expiry}\t\t${serialNumber}\tunknown\t/C=CH/O=Example/CN=issuing\n`;
@@ -282,6 +290,7 @@ test("a subordinate CA is listed, and revoked on its issuer's CRL", async () => 
 });
 
 test('an archive carries every revocation, but no evidence for what was imported', async () => {
+  allowWarnings('lines were skipped', 'revocation without a certificate');
   await akamu('cert create new.example.com --out new.crt');
   const filtered = await akamu('cert export some.jsonl --name alice');
   assert.match(filtered, 'warning: left out 1 revocation without a certificate');

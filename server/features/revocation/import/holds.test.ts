@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { fixSuite, shell, singleNode } from '../../../testing/fixes.ts';
 import type { FileNode } from '../../cluster/testing/file-node.ts';
@@ -45,6 +46,7 @@ async function importJson(node: FileNode, ...args: readonly string[]) {
 }
 
 test('§5.3.1: a hold is revoked unless a later CRL releases it, in any order of the files', async () => {
+  allowWarnings('revocations of CA');
   const node = await (await singleNode()).start();
   signCrl('before', 1);
   signCrl('held', 2, HOLD);

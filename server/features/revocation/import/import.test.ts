@@ -18,6 +18,7 @@ import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { proofFor } from '../../../../tools/rig/admin.ts';
 import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
@@ -25,6 +26,8 @@ import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { ShiftedClock } from '../../../../tools/rig/shifted-clock.ts';
 import type { Context } from '../../../cli/command.ts';
 import { runCommand, runExpecting } from '../../../cli/testing/command.ts';
+
+allowWarnings('index.txt may have revocations');
 
 const test = skipIf(suite(), NO_OPENSSL);
 const LONG = 'ff'.repeat(20);
@@ -133,6 +136,7 @@ test.after(async () => {
 });
 
 test('a dry run and bad input change nothing', async () => {
+  allowWarnings('lines were skipped');
   const plan = await akamu('cert import issued web.pem crl.pem --dry-run');
   assert.match(plan, 'would import 4 certificates and 3 revocations');
   assert.match(plan, 'would permanently revoke 1 certificate that the old CA had on hold');
@@ -163,6 +167,7 @@ test('a dry run and bad input change nothing', async () => {
 });
 
 test('revocations are never left behind without a warning or an error', async () => {
+  allowWarnings('a CRL was skipped', 'imported certificates that may have');
   const noCrl = /warning: CA "default" has . imported certificates that may have been revoked/;
   const dryRun = (paths: string, code = 0) => akamu(`cert import issued ${paths} --dry-run`, code);
   mkdirSync('export');
@@ -210,6 +215,12 @@ test('an import keeps dates and reasons, says what it skips, and is audited', as
 });
 
 test('imported certificates are found by name and serial number, and count as renewed', async () => {
+  allowWarnings(
+    'the renewal adds CN',
+    'the renewal allows only extended key',
+    'the renewal allows only key usage',
+    'the renewal drops CN',
+  );
   assert.match(await akamu('cert list --name vpn'), /^0100 .* valid +vpn$/m);
   assert.match(await akamu('cert list --name spiffe'), /revoked +CN=.*, spiffe:/);
   assert.match(await akamu('cert show 01'), /renewed +no/);
@@ -251,6 +262,7 @@ test('a long CRL takes several requests', async () => {
 });
 
 test('a CRL with a higher number than ours gets a warning', async () => {
+  allowWarnings('high.crl has a higher CRL number');
   writeFileSync('ca.cnf', `${CONFIG}crlnumber = crlnumber\n${SECTIONS}`);
   writeFileSync('crlnumber', `${'7f'.repeat(12)}\n`);
   oldCa('-gencrl -out high.crl');
@@ -271,6 +283,14 @@ test('revoking a file imports it, and never revokes another with its serial numb
 });
 
 test('a restore keeps the CRL, and an archive brings back the certificates', async () => {
+  allowWarnings(
+    'imported certificate that may have',
+    'may be incomplete',
+    'no certificate or line of index.txt',
+    'revocations without a certificate',
+    'the backup is missing changes made',
+    'the backup is missing',
+  );
   await akamu('revoke FE:ED:FA:CE --without-certificate --ca default');
   const entries = await crlEntries();
   await akamu('cert export archive.gz --name example.com');

@@ -7,10 +7,21 @@ import { VOUCH_PAGE } from '../../../../core/features/revocation/index-lines.ts'
 import { toPem } from '../../../../io/pki/pem.ts';
 import { numberedIds } from '../../../../io/testing/parts.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { enter } from '../../../cli/testing/node-directory.ts';
 import { crl, indexLine, leaf } from '../testing/leaves.ts';
 import { BUG, pageOf, testCases } from '../testing/scripted-server.ts';
 import { MAX_ITEM_LENGTH } from './contract.ts';
+
+allowWarnings(
+  'cannot list the holder',
+  'cannot tell which certificates',
+  'it is old',
+  'lines were skipped',
+  'may have revocations that no CRL has',
+  'revoked.txt revokes serial numbers',
+  'valid.txt lists valid certificates',
+);
 
 const LEAF = leaf('0a');
 const IDS = numberedIds(VOUCH_PAGE);
