@@ -18,7 +18,7 @@ test('it names the node, points to its peers, and warns on the host of another n
       'the node needs',
       'this backup has no checksum',
       'this host has no journal of this',
-      'this node',
+      'but would start as a copy',
     );
     const a = await start('a', { gossip: { nodeName: 'first' } });
     const b = await start('b', { gossip: { peers: [a.url] } });
