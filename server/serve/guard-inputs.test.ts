@@ -1,8 +1,10 @@
 // Every input that the shell gives to a guard in the core must trip that guard through the shell.
 // The core's tests cannot see a shell that passes a constant, the wrong unit or another CA's value.
 
-import { createHmac, createPrivateKey, X509Certificate } from 'node:crypto';
+import { createHmac, createPrivateKey, hash, X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import fs from 'node:fs';
+import https from 'node:https';
 import { parse } from 'smol-toml';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -26,7 +28,7 @@ import { akamu } from '../features/enrollment/testing/device.ts';
 import { hostProof } from '../features/operators/host-proof.ts';
 import { HOUR_MS, START_MS, setClock } from '../testing/clock.ts';
 import { Account, BASE, newName } from './testing/account.ts';
-import { certify, keyOf, pemOf } from './testing/dated-ca.ts';
+import { certify, keyOf, pemOf, UNVERIFIED } from './testing/dated-ca.ts';
 import { type Reply, Site } from './testing/site.ts';
 
 type Policy = NodeOptions['policy'];
@@ -45,6 +47,7 @@ type Input =
   | Members<'web', WebRequest>
   | Members<'command', Extract<CoreInput, { kind: 'command' }>>
   | `operator.${OperatorProof['kind']}`
+  | Members<'proof', Extract<OperatorProof, { kind: 'certificate' }>>
   | `enroll.${Credential['type']}`;
 
 /** Resolves to `PASSED`, or to the refusal. */
@@ -62,6 +65,8 @@ const CLOCKS = { wall: Date.now, monotonic: performance.now };
 const [site, mailServer] = [new Site(), new MailServer()];
 const account = new Account(site);
 const node = await FileNode.create();
+const MOVE_ROOT = [`new-root --delay 0 --new-root-key ${node.data}/next.pem`, 'switch-root'];
+let firstRoot = '';
 
 const day = (days: number) => formatTime(START_MS + days * DAY_MS);
 const fileOf = (ca: string, name: string) => `${node.data}/${ca}/${name}.pem`;
@@ -94,6 +99,8 @@ test.before(async () => {
     'ca.3': caSection('mail'),
     server: { order_expiry_secs: 600, authz_expiry_secs: 900, certificate_retention_days: 40 },
     'server.dns_resolver_addr': await site.dns.listen(),
+    'server.validation_retry_secs': 500,
+    'gossip.ownership_ttl_secs': 3600,
     'server.max_body_bytes': 20_000,
     'server.star_min_lifetime_secs': 7200,
     'server.star_max_duration_secs': 864_000,
@@ -108,6 +115,7 @@ test.before(async () => {
   node.edit((text) => tomlOf(parse(text), settings));
   node.checks = [];
   site.node = await node.start();
+  firstRoot = node.server.policy.cas[0].rootPem;
   site.dns.set('net.test', 'CAA', [{ flags: 0, tag: 'issue', value: 'a.test' }]);
   await account.register();
 });
@@ -176,9 +184,30 @@ async function issue({ keyOfCa = '', validateSecs = 0, finalizeSecs = 0 } = {}):
   return outcome(reply.status === 200 ? await account.post(url) : reply, /"status":"valid"/);
 }
 
-async function prune(days = 50): Promise<string> {
-  const body = JSON.stringify({ before: formatTime(Date.now() - days * DAY_MS) });
-  const request = { method: 'POST', target: '/admin/retention/prune', body };
+/** Publishes the DNS record only after a lookup has missed it, this long into the validation. */
+async function publishLate(secs: number): Promise<string> {
+  const { authorization, validate } = await account.order();
+  const { challenges } = JSON.parse((await account.post(authorization)).body);
+  const owner = site.challengeNames.at(-1)!;
+  site.dns.delete(owner);
+  const { url, token } = challenges.find(({ type }: { type: string }) => type === 'dns-01');
+  const shows = async (text: string) => (await account.post(url)).body.includes(text);
+  await account.post(url, {});
+  await node.until('fail once', () => shows('"error"'));
+  setClock(Date.now() + secs * 1000);
+  const { length } = site.dns.queries;
+  const hasMissed = () => site.dns.queries.includes(`${owner} TXT`, length);
+  await node.until('try again', () => hasMissed() || shows('"invalid"'));
+  site.dns.set(owner, 'TXT', [[hash('sha256', `${token}.${account.key.thumbprint}`, 'base64url')]]);
+  return outcome(await validate(), /"valid"/);
+}
+
+const prune = (days = 50) =>
+  admin('/admin/retention/prune', { before: formatTime(Date.now() - days * DAY_MS) });
+
+async function admin(target: string, content: object): Promise<string> {
+  const body = JSON.stringify(content);
+  const request = { method: 'POST', target, body };
   const proof = hostProof(node.server.secret.current.key('host'), request, Date.now());
   const headers = { Authorization: proof, 'Content-Type': 'application/json' };
   return outcome(await site.send('admin', request.target, { headers }, body));
@@ -207,6 +236,28 @@ async function renewalInfo(change?: typeof revokeLab): Promise<string> {
   await change?.();
   const { body } = await site.send('acme', `/acme/renewal-info/${id}`);
   return Date.parse(JSON.parse(body).suggestedWindow.start) > Date.now() ? PASSED : 'renew now';
+}
+
+/** Logs in with a certificate from the CA "web", whose serial number the CA `ca` has revoked. */
+async function logInRevokedBy(ca: string): Promise<string> {
+  const cert = pemOf(certify('client', 'web'));
+  const { fingerprint256: certificate, serialNumber } = new X509Certificate(cert);
+  const [operator, serial] = [{ name: ca, role: 'auditor' }, serialNumber.toLowerCase()];
+  assert.is(await admin('/admin/operators', { ...operator, certificate }), PASSED);
+  assert.is(await admin('/admin/revoke-serial', { ca, serial, force: true }), PASSED);
+  const identity = { cert, key: keyOf('client').toPem(), ...UNVERIFIED };
+  const options = { ...identity, agent: false, headers: { 'Sec-Fetch-Site': 'none' } };
+  const url = `${node.url.replace('http', 'https')}/admin/session`;
+  const [response] = await once(https.get(url, options), 'response');
+  return response.resume().statusCode === 200 ? PASSED : `${response.statusCode}`;
+}
+
+/** Passes if clients are still offered the default CA's first root after these commands. */
+async function offersRoot(commands: readonly string[]): Promise<string> {
+  for (const command of commands) await akamu(node, 'ca', ...command.split(' '), '--yes');
+  await node.server.caWatch.refresh();
+  const { body } = await site.send('acme', '/ca/roots');
+  return body.includes(firstRoot) ? PASSED : `only ${body}`;
 }
 
 /** Orders after a restore that has lost the withdrawal, and cannot tell whose journal has it. */
@@ -262,6 +313,7 @@ const CASES = {
   ),
   orderExpiryMs: limit(/orderNotReady/, 599, 601, (finalizeSecs) => issue({ finalizeSecs })),
   authorizationExpiryMs: limit(/expired/, 899, 901, (validateSecs) => issue({ validateSecs })),
+  validationRetryMs: limit(/"invalid"/, 300, 500, publishLate),
   retentionMs: limit(/within the retention period/, 40, 39.99, prune),
   'autoRenewal.minLifetimeMs': limit(/at least 7200 seconds/, 7200, 7199, renewing),
   'autoRenewal.maxDurationMs': limit(/than 864000 seconds/, 10, 11, (days) => renewing(7200, days)),
@@ -304,13 +356,15 @@ const CASES = {
   'cas.issuesWithoutProfile': setting('ca.2.require_profile', false, true, /retired/, webOrder),
   'cas.caaIdentities': setting('ca.1.caa_identities', ['a.test'], ['b.test'], /error:caa/, issue),
   'cas.keyHashes': limit(/one of the CA's keys/, '', 'lab', (keyOfCa) => issue({ keyOfCa })),
+  'proof.otherIssuers': limit(/^401/, 'lab', 'web', logInRevokedBy),
   'boot.nonces': guard(/badNonce/, register, () => newNonce().then(registerAfterRestart)),
   'boot.clockDoubt': guard(/clock jumped/, prune, pruneAfterJump),
   held: guard(/this account.*journal held/, order, whileHeld(deactivate)),
   'cas.isHeld': guard(/key of CA "lab".*journal held/, order, whileHeld(revokeLab)),
-  // These two come last, because the first revokes the CA "lab" permanently.
+  // These come last, because they change the CAs permanently.
   issuers: limit(/renew now/, undefined, revokeLab, renewalInfo),
   'cas.isRevoked': limit(/"lab" was revoked/, 'web', 'lab', order),
+  'cas.hasRetiredRoot': limit(/^only -----BEGIN/, MOVE_ROOT, ['retire-root'], offersRoot),
 };
 
 /** Inputs, and the quick test in server/features that trips their guards through the shell. */
@@ -326,35 +380,35 @@ const ELSEWHERE = {
   'tokens.credential enroll.login': 'enrollment/login/login',
   'enroll.password enroll.certificate': 'enrollment/est',
   'operator.session operator.certificate': 'operators/authentication',
+  'proof.certificate proof.serial': 'operators/authentication',
   'web.client': '../serve/client-addresses',
   'gossip.durability': '../serve/cut-off',
   'gossip.peers gossip.isInvited': 'journal/empty-start',
   'host.outage host.signerError': '../serve/failing-dependencies',
+  'gossip.tombstoneTtlMs gossip.ownershipTtlMs': '../serve/cluster-guard-inputs',
+  'gossip.skewToleranceMs gossip.maxAgeMs host.clock': '../serve/cluster-guard-inputs',
+  'gossip.mayRejoin': 'cluster/removed-nodes',
   'host.isStopping': 'cluster/end-to-end/any-node',
 } as const;
 
-const VALUE_ONLY = 'a gap: server/config/inheritance.test.ts only compares its value';
 /** Inputs without a case, and why. */
 const NOT_TRIPPED = {
   'cas rules mail autoRenewal attestation profiles tokens': 'its members are listed',
   'profiles.terms boot.policy boot.gossip': 'its members are listed',
   'renewalRetryAfterSecs renewalExplanationUrl websiteUrl label profiles.description': 'only shown',
-  'cas.chainPem cas.fullChainPem cas.rootPem cas.alternate cas.hasRetiredRoot mail.from':
-    'only sent',
+  'cas.chainPem cas.fullChainPem cas.rootPem cas.alternate mail.from': 'only sent',
   'cas.rootListDer cas.rootCrlKey cas.revokedCaCount cas.crlNextUpdateMs': 'shapes the CRLs',
   'cas.defaultPurposes profiles.keepsSubject terms.keyUsages': 'shapes a certificate',
   'terms.subject terms.hasCommonName terms.isRevocable': 'shapes a certificate',
   'cas.id cas.successorOf cas.aliases cas.keyId': 'selects a CA',
-  'web.method web.target command.kind command.request command.command': 'selects a handler',
+  'web.method web.target command.kind command.request command.command proof.kind':
+    'selects a handler',
   'web.sender command.sender': 'only recorded',
   'boot.node boot.replica boot.digestKey boot.primitives': 'identity, state or code',
-  'gossip.self gossip.digestKey gossip.discovery gossip.mayRejoin': 'identity, or whom to call',
+  'gossip.self gossip.digestKey gossip.discovery': 'identity, or whom to call',
   'gossip.intervalMs gossip.fanOut gossip.page gossip.bulkPage': 'paces syncs',
   'boot.limits gossip.protocol': 'only tests set it',
   'gossip.isGenuine': 'the channel and the admin route refuse such a descriptor first',
-  'validationRetryMs gossip.tombstoneTtlMs gossip.ownershipTtlMs': VALUE_ONLY,
-  'gossip.skewToleranceMs gossip.maxAgeMs': VALUE_ONLY,
-  'host.clock': 'a gap: it needs nodes with different clocks, so several processes',
 } as const;
 
 type Words<Text> = Text extends `${infer First} ${infer Rest}` ? First | Words<Rest> : Text;
@@ -382,9 +436,11 @@ allowWarnings(
 const WARNINGS: Partial<Record<string, RegExp>> = {
   'cas.caaIdentities': /issuance failed .*CAA record/,
   'boot.clockDoubt': /the clock jumped|clock confirmed/,
+  'cas.hasRetiredRoot': /will reject new certificates|permanently cuts off clients/,
   held: /held withdrawals discarded/,
-  'cas.isHeld': /intermediate revoked|held withdrawals discarded/,
-  issuers: /intermediate revoked/,
+  'cas.isHeld':
+    /intermediate revoked|this (breaks the chain|stops CA lab)|held withdrawals discarded/,
+  issuers: /intermediate revoked|this (breaks the chain|stops CA lab)/,
 };
 
 for (const [input, check] of Object.entries(CASES)) {

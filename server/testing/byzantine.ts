@@ -31,17 +31,16 @@ export class Liar {
   readonly #channel: Channel;
   readonly #client = new PeerClient();
 
-  /** `directory` is the members' directory, which has the CA key. */
-  constructor(directory: string) {
+  /** `directory` is the members' directory, which has the CA key. It does not listen at `url`. */
+  constructor(directory: string, { url = 'http://127.0.0.1:9', nowMs = Date.now } = {}) {
     const authority = openCa(configOf(directory).ca.at(-1)! as Parameters<typeof openCa>[0], {
       nowMs: Date.now(),
       random: (length) => new Uint8Array(randomBytes(length)),
     });
     this.#channel = openChannel({
-      // Nothing listens there, because this member only makes calls.
-      keys: makeNodeKeys('http://127.0.0.1:9', Date.now()),
+      keys: makeNodeKeys(url, Date.now()),
       secrets: firstSecret(authority.issuer.key).rotations,
-      nowMs: Date.now,
+      nowMs,
       limits: LIMITS,
     });
     this.node = this.#channel.node;
