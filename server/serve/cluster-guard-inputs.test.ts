@@ -6,7 +6,9 @@ import { DAY_MS } from '../../core/lib/time.ts';
 import { EMPTY_REQUEST } from '../../core/testing/empty-page.ts';
 import { allowWarnings, NODE_STOPS } from '../../io/testing/warnings.ts';
 import { until } from '../../tools/rig/until.ts';
+import { runExpecting } from '../cli/testing/command.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
+import { FileNode } from '../features/cluster/testing/file-node.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import { Liar } from '../testing/byzantine.ts';
 import { HOUR_MS, START_MS, setClock } from '../testing/clock.ts';
@@ -27,7 +29,7 @@ const waitFor = (node: Member, goal: string, isReached: () => boolean | Promise<
   until(isReached, () => `the node must ${goal}:\n${node.lines.join('\n')}`);
 
 /** Runs a node and a peer that has its own clock, and answers no calls. */
-const withPeer = (gossip: object, run: (sync: Sync, node: Member) => Promise<void>) => () =>
+const withPeer = (gossip: object, run: (sync: Sync, node: Member) => Promise<void>) =>
   withMembers(async (start, atEnd, directory) => {
     allowWarnings(...NODE_STOPS, 'message timestamp is out of range');
     setClock(START_MS);
@@ -46,27 +48,22 @@ const withPeer = (gossip: object, run: (sync: Sync, node: Member) => Promise<voi
     await run(sync, node);
   });
 
-test(
-  'gossip.skewToleranceMs trips its guard',
+test('gossip.skewToleranceMs trips its guard', () =>
   withPeer({ clockSkewToleranceSecs: 40 }, async (sync) => {
     for (const sign of [1, -1]) {
       assert.is(await sync(START_MS + sign * 40_000), 200);
       assert.is(await sync(START_MS + sign * 40_001), 412);
     }
-  }),
-);
+  }));
 
-test(
-  'gossip.maxAgeMs trips its guard',
+test('gossip.maxAgeMs trips its guard', () =>
   withPeer({ gossipEnvelopeMaxAgeSecs: 20 }, async (sync) => {
     assert.is(await sync(START_MS - 20_000), 200);
     assert.is(await sync(START_MS - 20_001), 412);
     assert.is(await sync(START_MS + 20_001), 200);
-  }),
-);
+  }));
 
-test(
-  'host.clock trips its guard',
+test('host.clock trips its guard', () =>
   withPeer({}, async (sync, node) => {
     allowWarnings('the clock jumped', "this node's clock is wrong");
     const statuses = async (atMs: number): Promise<string> => {
@@ -79,8 +76,7 @@ test(
     // It stops only for a peer that has called in the last seconds, so the peer keeps calling.
     const hasStopped = async () => (await statuses(START_MS - HOUR_MS)) === '503,503';
     await waitFor(node, 'stop serving', hasStopped);
-  }),
-);
+  }));
 
 test('gossip.ownershipTtlMs trips its guard', () =>
   withMembers(async (start) => {
@@ -127,5 +123,22 @@ test('gossip.tombstoneTtlMs trips its guard', () =>
     await waitFor(node, 'purge', async () => !(await isStored(node, 'operator', older)));
     assert.ok(await isStored(node, 'operator', newer), 'a tombstone must stay for its whole TTL');
   }));
+
+test('gossip.mayRejoin trips its guard', async () => {
+  allowWarnings('node permanently removed', 'the nodes listed as removed will stop serving');
+  const a = await (await FileNode.create()).start();
+  const b = await a.addPeer();
+  await a.until('list its peer', () => a.text.includes(b.url));
+  const { id } = b.server.engine.operator() as OperatorSide;
+  await b.stop();
+  await runExpecting(0, ['node', 'remove', '--force', '--config', a.file, '--', id]);
+  const awaitedAfter = async (change?: () => Promise<unknown>) => {
+    await a.stop().then(change);
+    a.edit((text) => text.replace(/^peers = .*/m, `peers = ["${b.url}"]`));
+    return (await a.start()).server.engine.running!.node.context.gossip!.membership.unknownUrls;
+  };
+  assert.equal(await awaitedAfter(), []);
+  assert.equal(await awaitedAfter(() => a.run('node', 'rejoin', '--force', '--yes')), [b.url]);
+});
 
 test.run();

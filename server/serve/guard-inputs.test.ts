@@ -385,9 +385,8 @@ const ELSEWHERE = {
   'gossip.durability': '../serve/cut-off',
   'gossip.peers gossip.isInvited': 'journal/empty-start',
   'host.outage host.signerError': '../serve/failing-dependencies',
-  'gossip.tombstoneTtlMs gossip.ownershipTtlMs': '../serve/cluster-guard-inputs',
+  'gossip.tombstoneTtlMs gossip.ownershipTtlMs gossip.mayRejoin': '../serve/cluster-guard-inputs',
   'gossip.skewToleranceMs gossip.maxAgeMs host.clock': '../serve/cluster-guard-inputs',
-  'gossip.mayRejoin': 'cluster/removed-nodes',
   'host.isStopping': 'cluster/end-to-end/any-node',
 } as const;
 
