@@ -426,12 +426,7 @@ function inputsIn(prefix: string, object: object): readonly string[] {
   });
 }
 
-allowWarnings(
-  'this breaks the chain',
-  'this stops CA lab from issuing until',
-  /"CN=(web|mail).*" is missing keyUsage/,
-  /not allow TLS server .* id="mail"/,
-);
+allowWarnings(/"CN=(web|mail).*" is missing keyUsage/, /not allow TLS server .* id="mail"/);
 const WARNINGS: Partial<Record<string, RegExp>> = {
   'cas.caaIdentities': /issuance failed .*CAA record/,
   'boot.clockDoubt': /the clock jumped|clock confirmed/,
