@@ -30,7 +30,7 @@ test('an unknown command is reported with the closest match', async () => {
   assert.is(await usageError('ca create'), 'unknown command "ca create" []');
 });
 
-test('a long form, plural or abbreviation suggests its command', async () => {
+test('a long form, plural, abbreviation or synonym suggests its command', async () => {
   for (const [typed, intended] of [
     ['certificate list', 'cert'],
     ['Certificates', 'cert'],
@@ -38,7 +38,12 @@ test('a long form, plural or abbreviation suggests its command', async () => {
     ['conf', 'config'],
     ['eab-keys', 'eab'],
     ['cas', 'ca'],
+    ['authorities', 'ca'],
+    ['statistics', 'stats'],
     ['simulate', 'sim'],
+    ['cert ls', 'list'],
+    ['node delete', 'remove'],
+    ['operator remove', 'delete'],
     ['cert list --token=x', '--token-file'],
   ] as const) {
     assert.match(await usageError(...typed.split(' ')), `did you mean "${intended}"?`);

@@ -3,7 +3,6 @@
 // Invariant: an option is never taken for a value, and a misspelled option never for another one.
 
 import { ExplainedError } from '../../core/lib/explanation.ts';
-import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/printable.ts';
 import {
   type Command,
@@ -14,11 +13,9 @@ import {
   type OptionValues,
   spellings,
 } from './command.ts';
+import { intendedWord } from './intended-word.ts';
 import { GLOBAL_OPTIONS, HELP, VERSION } from './options.ts';
 import { parseArguments } from './parser.ts';
-
-/** A shorter word, such as `ca`, starts too many unrelated ones. */
-const MIN_PREFIX_LENGTH = 3;
 
 export type CommandLine =
   /** `rest`: the remaining arguments, for a command that parses its own. */
@@ -123,18 +120,11 @@ function unknownCommand(typed: string | undefined, known: readonly string[]): Ex
   return new ExplainedError({ problem, fix: suggestion(typed, known) });
 }
 
+function suggestion(typed: string, known: readonly string[]): string | undefined {
+  const word = intendedWord(typed, known);
+  return word && `did you mean ${quote(word)}?`;
+}
+
 function isSpelled(option: Option, arg: string): boolean {
   return spellings(option).includes(arg);
-}
-
-/** Recognizes typos, plurals, long forms and abbreviations. */
-function suggestion(typed: string, known: readonly string[]): string | undefined {
-  const word = typed.toLowerCase();
-  const isRelated = (each: string) => isPrefix(each, word) || isPrefix(word, each);
-  const intended = nearest(word, known) ?? known.find(isRelated);
-  return intended && `did you mean ${quote(intended)}?`;
-}
-
-function isPrefix(prefix: string, word: string): boolean {
-  return prefix.length >= MIN_PREFIX_LENGTH && word.startsWith(prefix);
 }

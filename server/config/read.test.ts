@@ -164,12 +164,12 @@ test('a repeated section is to be merged, and a repeated key removed', () => {
 
 test('characters inserted by a web page or word processor are identified', () => {
   const fixes = [
-    ['a\u00a0= 1', 'replace the non-ASCII character (U+00A0) on this line'],
-    ['a = 1 \u00a0# one', '(U+00A0)'],
-    ['a = 1\u200b', '(U+200B)'],
-    ['a = \u201cx\u201d', '(U+201C)'],
-    ['a = "x\u201d', '(U+201D)'],
-    ['a = \u22121', '(U+2212)'],
+    ['a\u00a0= 1', 'replace the no-break space (U+00A0) on this line with a regular space'],
+    ['a = 1 \u00a0# one', 'replace the no-break space (U+00A0)'],
+    ['a = 1\u200b', 'remove the invisible character (U+200B)'],
+    ['a = \u201cx\u201d', 'replace the typographic quotation marks (U+201C) on this line with "'],
+    ['a = "x\u201d', 'replace the typographic quotation marks (U+201D)'],
+    ['a = \u22121', 'replace the typographic dash (U+2212)'],
     ['a = x # \u2013', 'quote strings'],
     ['```toml\na = 1\n```', 'remove the ``` lines'],
   ] as const;

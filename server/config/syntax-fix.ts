@@ -18,6 +18,16 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [/control characters/, 'add the closing quote, or remove the invisible character'],
 ];
 
+/** Characters that web pages and word processors substitute for plain ASCII. */
+const LOOKALIKES: readonly (readonly [RegExp, what: string, instead: string])[] = [
+  [/[\u00a0\u2000-\u200a\u202f\u3000]/, 'replace the no-break space', ' with a regular space'],
+  [/[\u00ad\u200b-\u200f\u2060\ufeff]/, 'remove the invisible character', ''],
+  [/[\u201c-\u201f\u00ab\u00bb]/, 'replace the typographic quotation marks', ' with "'],
+  [/[\u2018-\u201b]/, 'replace the typographic quotation marks', " with '"],
+  [/[\u2010-\u2015\u2212]/, 'replace the typographic dash', ' with -'],
+  [/[\uff01-\uff5e]/, 'replace the full-width character', ' with its ASCII equivalent'],
+];
+
 /** `rest` is the remainder of the line, starting at the error. */
 export function syntaxFix(message: string, rest: string): string {
   if (rest.startsWith('```')) return 'remove the ``` lines (Markdown code fences)';
@@ -25,11 +35,11 @@ export function syntaxFix(message: string, rest: string): string {
   const isText = /unfinished string/.test(message);
   // Inside a string these characters are legal, so only a curly closing quote is suspect.
   const suspect = isText ? rest.replace(/[^\u2018-\u201f]/g, '') : /^[^"'#]*/.exec(rest)![0];
-  // Web pages and word processors substitute these, and some are invisible.
-  const code = /\P{ASCII}/u.exec(suspect)?.[0].codePointAt(0);
-  if (code !== undefined) {
-    const name = `U+${code.toString(16).toUpperCase().padStart(4, '0')}`;
-    return `replace the non-ASCII character (${name}) on this line, or put it in plain quotes`;
+  const lookalike = LOOKALIKES.find(([pattern]) => pattern.test(suspect));
+  if (lookalike !== undefined) {
+    const [pattern, what, instead] = lookalike;
+    const code = pattern.exec(suspect)![0].charCodeAt(0).toString(16).toUpperCase();
+    return `${what} (U+${code.padStart(4, '0')}) on this line${instead}`;
   }
   // The error in a header points after its opening brackets.
   const section = /^([^=#]*?)\]/.exec(rest)?.[1]?.trim();

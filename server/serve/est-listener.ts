@@ -8,7 +8,7 @@ import { withCrossSignedChain } from '../features/enrollment/chains.ts';
 import { type EnrollmentOptions, estHandler } from '../features/enrollment/est.ts';
 import { identitySource } from '../features/own-tls/server-identity.ts';
 import { withCrlHealth } from '../features/revocation/crl-health.ts';
-import { isWithdrawn } from '../features/revocation/revocation-cache.ts';
+import { isWithdrawn } from '../features/revocation/own-revocation.ts';
 import { acceptProxyProtocol } from '../http/client-address.ts';
 import { createServer } from '../http/server.ts';
 import { ListenerTls } from '../http/tls.ts';

@@ -29,7 +29,7 @@ import { CoverageSearch } from '../features/revocation/import/queries.ts';
 import { caServer } from '../features/revocation/listener.ts';
 import { OcspResponses } from '../features/revocation/ocsp.ts';
 import { withOcsp } from '../features/revocation/ocsp-http.ts';
-import { isWithdrawn, revokedBy } from '../features/revocation/revocation-cache.ts';
+import { isWithdrawn, revokedBy } from '../features/revocation/own-revocation.ts';
 import { certificateNames } from '../features/revocation/revoked-names.ts';
 import { acceptProxyProtocol } from '../http/client-address.ts';
 import { acceptTlsOnSamePort } from '../http/dual-protocol.ts';

@@ -19,7 +19,12 @@ import { endKey, findEnd, isEnded, recallOf, recallStartMs } from '../acme/recor
 import { issuedCertificate } from '../acme/records/records.ts';
 import { audit } from './events.ts';
 import { isValid } from './replacement.ts';
-import { INVALID_REASON } from './revoke.ts';
+
+export const INVALID_REASON = refusal(
+  'invalid_request',
+  'invalid revocation reason',
+  'use 0 to 6, 9 or 10 (RFC 5280 §5.3.1)',
+);
 
 /** Certificates recalled by one command: one page, in one transaction. */
 export const RECALL_PAGE = 200;

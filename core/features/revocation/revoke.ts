@@ -17,6 +17,7 @@ import { CERTIFICATE, isSerial } from '../acme/records/kinds.ts';
 import { activeRecall } from '../acme/records/recall.ts';
 import { certificateSpec, issuedCertificate } from '../acme/records/records.ts';
 import { cancelWith } from '../acme/star/auto-renewal.ts';
+import { INVALID_REASON } from './recall.ts';
 
 export interface RevokeCommand {
   /** Hexadecimal. */
@@ -28,12 +29,6 @@ export interface RevokeCommand {
   /** Revoke only if one of these CAs issued it. */
   readonly cas?: readonly string[];
 }
-
-export const INVALID_REASON = refusal(
-  'invalid_request',
-  'invalid revocation reason',
-  'use 0 to 6, 9 or 10 (RFC 5280 §5.3.1)',
-);
 
 export function revokeStored(tx: Transaction, command: RevokeCommand, by: string = LOCAL) {
   const { serial, reason = REVOCATION_REASONS.unspecified, recall, cas } = command;

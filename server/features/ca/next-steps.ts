@@ -12,9 +12,6 @@ import { latestGeneration } from '../../ca/history/key-history.ts';
 import { hasRetiredRoot, mustSwitchRoot } from '../../ca/history/revoked-key.ts';
 import type { CaConfig } from './settings/cas.ts';
 
-/** What every command that creates a key says about backups. */
-export const BACKUP_DUE = 'a new backup is due: akamu backup FILE --ca-files PASSPHRASE_FILE';
-
 /** How a CA whose intermediate was revoked gets to issue again. */
 export function revocationStep(settings: CaConfig, ca: OpenedCa): Required<NextStep> {
   const { history } = ca;

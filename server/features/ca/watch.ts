@@ -1,4 +1,5 @@
-// Keeps the CAs of a running node up to date with the database and with `next_key_files`.
+// Keeps the CAs of a running node up to date with the database and with `next_key_files`, and
+// their metrics with them.
 // Invariant: a node reports that it holds a key only once it can sign with it.
 
 import { isDeepStrictEqual } from 'node:util';

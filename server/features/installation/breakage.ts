@@ -1,5 +1,5 @@
-// Judges a config file by what is stored, for `akamu config check` and `akamu reload`: certificates
-// that would not verify or renew, and policy sections that match no client.
+// Finds what a config file would break, for `akamu config check` and `akamu reload`: certificates that
+// would not verify or renew, policy sections that match no client, and unusable keys of token issuers.
 // Invariant: none of these prevents a start or a reload.
 
 import type { AdminServer } from '../../cli/admin-client.ts';

@@ -66,7 +66,7 @@ export class LogReader {
   }
 }
 
-/** Reads each tile once. `prove` runs twice, first to learn which tiles it needs. */
+/** `prove` runs twice, first to learn which tiles it needs, which their contents do not affect. */
 export async function storedProof<T>(
   reader: Pick<LogReader, 'tile'>,
   prove: (tiles: Tiles) => T,

@@ -5,7 +5,6 @@
 
 import { keyText, type RecordKey, type StoredRecord } from '../../../core/crdt/record.ts';
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
-import { recallOf } from '../../../core/features/acme/records/recall.ts';
 import {
   REVOKED_SERIAL,
   revokingIssuers,
@@ -19,7 +18,6 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Failure, Fallible } from '../../../io/failure.ts';
 import type { Batch, Store } from '../../../io/store/store.ts';
 import { within } from '../../../io/timeout.ts';
-import type { OperatorView } from '../../node/engine.ts';
 import type { Revocations } from '../own-tls/outbound-tls.ts';
 
 type Database = Pick<Store, 'select'>;
@@ -141,21 +139,6 @@ export async function readRevocations(database: Database, cutoffMs: number): Pro
 
 export function canShowRevocation({ kind }: RecordKey): boolean {
   return kind === CERTIFICATE.name || kind === REVOKED_SERIAL.name;
-}
-
-/** Whether the certificate was revoked or recalled, and so must be replaced now. */
-export async function isWithdrawn(view: OperatorView, serial: string): Promise<boolean> {
-  if (view === 'stopped') return false;
-  const [record] = await view.records.load([{ kind: 'certificate', id: serial }]);
-  return (
-    record !== undefined && (CERTIFICATE.read(record, 'status') === 'revoked' || !!recallOf(record))
-  );
-}
-
-/** The issuers that have revoked a serial number. Rejects while the database is unavailable. */
-export async function revokedBy(view: OperatorView, serial: string): Promise<readonly string[]> {
-  if (view === 'stopped') throw new Error('the database is unavailable');
-  return (await view.records.load(serialKeys(serial))).flatMap(revokingIssuers);
 }
 
 /** Goes through the list at most once a day. */

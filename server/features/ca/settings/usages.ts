@@ -46,6 +46,7 @@ function ekuWarnings(profile: ProfileConfig): readonly Warning[] {
   if (!purposes.includes(OID.anyExtendedKeyUsage) || purposes.some(findPurpose)) return errors;
   const message = 'OpenSSL does not accept anyExtendedKeyUsage for TLS or S/MIME';
   const fix = 'add each usage that you need to eku, such as "server_auth"';
+  // Unlike the others, this one is only advice.
   return [...errors, { key: 'eku', message, fix, reportedAs: undefined }];
 }
 

@@ -1,4 +1,4 @@
-// Reads a request and its response once, for everything that counts or reports clients.
+// Reads a request and its response once, for the metrics, the debug log and the reports on clients.
 // Invariant: no request that a health check, a scan or an idle client sends has a stop.
 // Nothing here is verified, so it never decides what a client may do, and no input makes it throw.
 

@@ -13,7 +13,7 @@ import { callRoute } from '../../../cli/admin-client.ts';
 import type { Context, OptionValues } from '../../../cli/command.ts';
 import { requireThisHost } from '../../../cli/remote.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
-import { BACKUP_DUE } from '../../ca/next-steps.ts';
+import { BACKUP_DUE } from '../../ca/cli/backup-due.ts';
 import { makeLogKey } from '../key-file.ts';
 import { logKeyFile } from '../settings.ts';
 import { votesFile } from '../vote-file.ts';

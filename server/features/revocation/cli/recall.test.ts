@@ -17,7 +17,7 @@ import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { adminConfig, type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
-import { isWithdrawn } from '../revocation-cache.ts';
+import { isWithdrawn } from '../own-revocation.ts';
 import { runRecallJob } from '../testing/commands.ts';
 
 allowWarnings('only a partial match');

@@ -35,7 +35,7 @@ export async function vouchForImports(values: OptionValues, context: Context): P
   const { noun, items, question } = review;
   const count = pluralize(items.length, noun);
   const finish = (text: string): ExitCode => {
-    report(values, context, { dryRun, [`${noun}s`]: items }, () => text);
+    report(values, context, { dryRun, [isForLines ? 'lines' : 'certificates']: items }, () => text);
     return EXIT.ok;
   };
   if (items.length === 0) return finish(`no ${review.description} needs vouching for`);
@@ -75,7 +75,8 @@ async function reviewLines(server: AdminServer, ca: string | undefined) {
     }
   };
   const [only, ...others] = new Set(items.map((item) => item.ca));
-  const hint = `to revoke one, run: akamu revoke SERIAL --without-certificate --ca ${only && others.length === 0 ? only : 'CA'}`;
+  const issuer = only && others.length === 0 ? only : 'CA';
+  const hint = `to revoke one, run: akamu revoke SERIAL --without-certificate --ca ${issuer}`;
   const question = `Let ${pluralize(items.length, 'certificate')} stay valid?`;
   const list = linesText(items);
   return { noun: 'line', description: 'line of index.txt', items, list, hint, question, vouch };
