@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { makeNodeKeys } from '../identity/node-keys.ts';
@@ -36,6 +38,20 @@ test('a thread that is closed while it works fails the tasks that are still queu
     await thread.close();
     assert.match((await Promise.all(outcomes)).at(-1)!, /it was closed/);
   }
+});
+
+test('once the thread is marked as closed, the worker exits without running its queue', async () => {
+  const closed = new Int32Array(new SharedArrayBuffer(4)).fill(1);
+  const workerData = { keys: KEYS, limits: LIMITS, closed };
+  const worker = new Worker(new URL('./sealing-worker.ts', import.meta.url), { workerData });
+  const results: unknown[] = [];
+  worker.on('message', (result) => {
+    results.push(result);
+    void worker.terminate();
+  });
+  worker.postMessage(['pack', '1']);
+  await once(worker, 'exit');
+  assert.equal(results, []);
 });
 
 test("the thread's queue is bounded, and excess tasks are rejected", async () => {

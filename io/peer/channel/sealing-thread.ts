@@ -9,6 +9,9 @@ import type { Task, TaskResult, WorkerStart } from './sealing-worker.ts';
 /** Maximum number of queued tasks: a few seconds of work. */
 export const MAX_WAITING = 1_024;
 
+/** How long `close` waits for the thread to exit before terminating it. */
+const TIMEOUT_MS = 5_000;
+
 /** Control tasks, which are exempt from the queue limit. */
 const OWN_TASKS: readonly Task[0][] = ['members', 'keys'];
 
@@ -17,16 +20,21 @@ const WORKER = new URL('./sealing-worker.ts', import.meta.url);
 export class SealingThread {
   readonly #worker: Worker;
   readonly #waiting: PromiseWithResolvers<unknown>[] = [];
+  readonly #closed = new Int32Array(new SharedArrayBuffer(4));
+  readonly #ended: Promise<void>;
   #error: string | undefined;
+  #closing: Promise<void> | undefined;
 
   /** `died` is called once if the thread exits before `close`. */
-  constructor(start: WorkerStart, died: (error: Error) => void = () => {}) {
+  constructor(start: Omit<WorkerStart, 'closed'>, died: (error: Error) => void = () => {}) {
     const lose = (error: string): void => {
       const isNew = this.#error === undefined;
       this.#lose(error);
       if (isNew) died(this.#lost());
     };
-    this.#worker = new Worker(WORKER, { workerData: start, name: 'channel' });
+    const workerData: WorkerStart = { ...start, closed: this.#closed };
+    this.#worker = new Worker(WORKER, { workerData, name: 'channel' });
+    this.#ended = new Promise((resolve) => this.#worker.once('exit', () => resolve()));
     this.#worker.on('message', (outcome: TaskResult) => this.#settle(outcome));
     this.#worker.on('error', (error: Error) => lose(`its worker thread crashed: ${error.message}`));
     this.#worker.on('exit', () => lose('its worker thread exited'));
@@ -44,9 +52,22 @@ export class SealingThread {
     return result.promise;
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    this.#closing ??= this.#end();
+    return this.#closing;
+  }
+
+  /**
+   * Lets the thread finish what it is doing: Node.js can abort the whole process when a thread is
+   * terminated in the middle of compressing (`init_done_ && "close before init"`).
+   */
+  async #end(): Promise<void> {
     this.#lose('it was closed');
-    await this.#worker.terminate();
+    Atomics.store(this.#closed, 0, 1);
+    this.#worker.postMessage(['close'] satisfies Task);
+    const timer = setTimeout(() => void this.#worker.terminate(), TIMEOUT_MS);
+    await this.#ended;
+    clearTimeout(timer);
   }
 
   #settle(outcome: TaskResult): void {

@@ -15,6 +15,8 @@ import { SealedMessages } from './sealed-messages.ts';
 export interface WorkerStart {
   readonly keys: NodeKeys;
   readonly limits: ChannelLimits;
+  /** A shared flag, set to 1 once the main thread no longer waits for results. */
+  readonly closed: Int32Array;
 }
 
 export type Task =
@@ -23,7 +25,9 @@ export type Task =
   | readonly ['seal', SealedHeader, JsonText, readonly Uint8Array[]]
   | readonly ['open', string, Uint8Array]
   | readonly ['pack', JsonText]
-  | readonly ['unpack', Uint8Array];
+  | readonly ['unpack', Uint8Array]
+  /** Only wakes the thread so that it sees the `closed` flag. */
+  | readonly ['close'];
 
 /** One per task, in order: its value, or why it was rejected or failed. */
 export type TaskResult =
@@ -32,9 +36,13 @@ export type TaskResult =
   | { readonly failure: string };
 
 function main(port: NonNullable<typeof parentPort>): void {
-  const { keys, limits } = workerData as WorkerStart;
+  const { keys, limits, closed } = workerData as WorkerStart;
   const messages = new SealedMessages(keys, limits);
   port.on('message', (task: Task) => {
+    if (Atomics.load(closed, 0) === 1) {
+      port.close();
+      return;
+    }
     const outcome = attempt(() => perform(messages, limits, task));
     const value = 'value' in outcome ? outcome.value : undefined;
     const ownsBuffer = value instanceof Uint8Array && value.byteLength === value.buffer.byteLength;
@@ -56,6 +64,8 @@ function perform(messages: SealedMessages, limits: ChannelLimits, task: Task): u
       return packText(task[1]);
     case 'unpack':
       return unpackText(task[1], limits.inflatedBytes);
+    case 'close':
+      return undefined;
   }
 }
 
