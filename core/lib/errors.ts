@@ -10,7 +10,9 @@ export function orUndefined<T>(action: () => T): T | undefined {
 }
 
 export function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  if (!(error instanceof Error)) return String(error);
+  // If a `using` block and its cleanup both fail, the message says only that.
+  return 'suppressed' in error ? errorMessage(error.suppressed) : error.message;
 }
 
 /** The `code` of a system error, such as `ENOENT`. */

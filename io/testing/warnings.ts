@@ -6,12 +6,13 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 
 type Pattern = string | RegExp;
 
-/** A busy or nearly full machine can cause these in any test. */
+/** The machine's load, free space or DNS can cause these in any test. */
 const OF_THE_MACHINE: readonly Pattern[] = [
   'slow peer is delaying requests',
   'acknowledging writes that no peer has stored',
   /(?:peer is unreachable|no KEM key for peer).*time/,
   'code="disk-low"',
+  /^TOLERATED .*(?:ENOTFOUND|EAI_AGAIN)/,
 ];
 
 /** What may follow when a node stops: at its peers, and in the work that it leaves unfinished. */
@@ -63,9 +64,14 @@ export async function watchTest(run: () => unknown): Promise<void> {
   isInTest = true;
   try {
     await starter.run(++testNumber, run);
-    const message = ['fix these, or pass them to allowWarnings:', ...unexpected].join('\n');
-    // uvu would print each line again as part of the stack.
-    if (unexpected.size > 0) throw Object.assign(new Error(message), { stack: 'none' });
+    // Node.js emits its own warnings a tick later.
+    await new Promise((resolve) => process.nextTick(resolve));
+    if (unexpected.size > 0) throw new Error('a test must allow each warning that it causes');
+  } catch (error) {
+    // They may also be the cause of another failure.
+    if (unexpected.size > 0 && error instanceof Error)
+      error.message += ['\nfix these, or pass them to allowWarnings:', ...unexpected].join('\n');
+    throw error;
   } finally {
     isInTest = false;
     unexpected.clear();

@@ -1,9 +1,10 @@
 // The contents of a backup file, and the errors that prevent one.
 
-import { readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { errorMessage } from '../../../core/lib/errors.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
 import { UNFINISHED } from '../copy.ts';
 import { matchesChecksum } from './backup-checksum.ts';
@@ -71,6 +72,12 @@ test('an error names the file that caused it', async () => {
   assert.match(String(await copySqlite(source, absent).catch(String)), `${absent}: `);
   assert.match(String(await copySqlite(absent, text).catch(String)), 'does not exist');
   assert.match(String(await backUp(absent, '').catch(String)), `${absent}: `);
+});
+
+test('if the cleanup fails too, the error still names the cause', async () => {
+  const file = newFile();
+  mkdirSync(`${file}.unfinished`);
+  assert.match(await backUp(file, '').then(String, errorMessage), /directory.*backup\.unfinished/);
 });
 
 test.run();

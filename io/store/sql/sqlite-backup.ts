@@ -60,8 +60,8 @@ export async function writeBackup(
   using cleanup = new DisposableStack();
   cleanup.adopt(process.umask(0o077), (mask) => process.umask(mask));
   cleanup.defer(claim(file, `${unfinished}-claim`));
-  cleanup.defer(removeLeftovers);
   removeLeftovers();
+  cleanup.defer(removeLeftovers);
   const createdMs = Date.now();
   await fill(unfinished);
   finish(unfinished, sealed, createdMs);

@@ -1,7 +1,6 @@
 // A name in `peers` that leads to the node itself.
 
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { fixSuite } from '../../testing/fixes.ts';
 import { FileNode } from './testing/file-node.ts';
 import { byName, withAddresses } from './testing/resolver.ts';
@@ -37,7 +36,6 @@ test('with several addresses it is an error, but the node keeps serving', async 
 });
 
 test("one address of each family, or only this host's, is fine, and a failed lookup changes nothing", async () => {
-  allowWarnings('EAI_AGAIN');
   const node = await (await listingItself()).start();
   for (const [addresses, expected] of [
     [[], false],

@@ -6,7 +6,6 @@ import * as assert from 'uvu/assert';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import { explanationText } from '../../../../core/lib/explanation.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { put } from '../../../cli/testing/node-directory.ts';
 import { type ResolvedHost, resolveCluster, resolveListed } from '../setup/node-addresses.ts';
@@ -182,7 +181,6 @@ function hostsOrError(resolved: Promise<readonly ResolvedHost[]>): Promise<strin
 }
 
 test('listed names that do not resolve are left out with a warning, and one must remain', async () => {
-  allowWarnings('ENOTFOUND');
   const warnings: string[] = [];
   const resolve = (...hosts: string[]) =>
     resolveListed(hosts, (text) => warnings.push(explanationText(text)), lookup);
@@ -195,7 +193,6 @@ test('listed names that do not resolve are left out with a warning, and one must
 });
 
 test('a node whose name does not resolve is listed as its peers reach it, or is an error', async () => {
-  allowWarnings('ENOTFOUND');
   const url = (host: string) => `http://${host}:8082`;
   const hosts = ([own, ...ofOwn]: string[], [peer, ...ofPeer]: string[]) => {
     const members = [{ node: 'B', url: url(peer!) }];
