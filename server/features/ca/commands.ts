@@ -1,7 +1,9 @@
 // The commands that show and renew a CA, replace and protect its keys, and sign subordinate CAs.
 
+import { withDetails } from '../../../core/lib/explanation.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
-import { type Command, lazy, type Option } from '../../cli/command.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { type Command, EXIT, lazy, type Option, textOption } from '../../cli/command.ts';
 import { DRY_RUN, JSON_OPTION, SERVER_CONFIG, SERVER_OPTIONS, YES } from '../../cli/options.ts';
 
 export const CA_OPTION: Option = {
@@ -83,7 +85,7 @@ export const CA_COMMANDS: readonly Command[] = [
       OUTPUT,
       ...PLAN_OPTIONS,
     ],
-    run: lazy(async () => (await import('./cli/renewal.ts')).renewCa),
+    run: forOneCa(async () => (await import('./cli/renewal.ts')).renewCa),
   },
   {
     words: ['ca', 'csr'],
@@ -102,7 +104,7 @@ export const CA_COMMANDS: readonly Command[] = [
       JSON_OPTION,
       DRY_RUN,
     ],
-    run: lazy(async () => (await import('./cli/import.ts')).writeRequest),
+    run: forOneCa(async () => (await import('./cli/import.ts')).writeRequest),
   },
   {
     words: ['ca', 'import'],
@@ -127,7 +129,7 @@ export const CA_COMMANDS: readonly Command[] = [
       OUTPUT,
       ...PLAN_OPTIONS,
     ],
-    run: lazy(async () => (await import('./cli/import.ts')).importCa),
+    run: forOneCa(async () => (await import('./cli/import.ts')).importCa),
   },
   {
     words: ['ca', 'new-root'],
@@ -154,7 +156,7 @@ export const CA_COMMANDS: readonly Command[] = [
       DELAY,
       ...PLAN_OPTIONS,
     ],
-    run: lazy(async () => (await import('./cli/renewal.ts')).createRoot),
+    run: forOneCa(async () => (await import('./cli/renewal.ts')).createRoot),
   },
   {
     words: ['ca', 'switch-root'],
@@ -169,7 +171,7 @@ export const CA_COMMANDS: readonly Command[] = [
       { name: 'back', doc: 'Make the cross-signed chain the default again.' },
       ...PLAN_OPTIONS,
     ],
-    run: lazy(async () => (await import('./cli/renewal.ts')).changeRoot),
+    run: forOneCa(async () => (await import('./cli/renewal.ts')).changeRoot),
   },
   {
     words: ['ca', 'retire-root'],
@@ -179,7 +181,7 @@ export const CA_COMMANDS: readonly Command[] = [
       'itself and its intermediates, and ARI tells clients to renew their certificates.',
     ],
     options: [...SIGNING_OPTIONS, ...PLAN_OPTIONS],
-    run: lazy(async () => (await import('./cli/root-crl.ts')).retireRoot),
+    run: forOneCa(async () => (await import('./cli/root-crl.ts')).retireRoot),
   },
   {
     words: ['ca', 'sign'],
@@ -220,7 +222,7 @@ export const CA_COMMANDS: readonly Command[] = [
       { name: 'force', doc: 'Overwrite an existing file.' },
       ...PLAN_OPTIONS,
     ],
-    run: lazy(async () => (await import('./cli/sign.ts')).signSubordinate),
+    run: forOneCa(async () => (await import('./cli/sign.ts')).signSubordinate),
   },
   {
     words: ['ca', 'mark-replaced'],
@@ -240,7 +242,7 @@ export const CA_COMMANDS: readonly Command[] = [
       ...SERVER_OPTIONS,
       JSON_OPTION,
     ],
-    run: lazy(async () => (await import('./cli/sign.ts')).markReplaced),
+    run: forOneCa(async () => (await import('./cli/sign.ts')).markReplaced),
   },
   {
     words: ['ca', 'root-list'],
@@ -267,6 +269,20 @@ export const CA_COMMANDS: readonly Command[] = [
       DRY_RUN,
       YES,
     ],
-    run: lazy(async () => (await import('./cli/root-crl.ts')).renewRootCrl),
+    run: forOneCa(async () => (await import('./cli/root-crl.ts')).renewRootCrl),
   },
 ];
+
+/** The advice in a `CaError` leaves out --ca, so on its own it would lead to the default CA. */
+function forOneCa(load: () => Promise<Command['run']>): Command['run'] {
+  return async (values, context, rest) => {
+    const id = textOption(values, 'ca');
+    try {
+      return (await lazy(load)(values, context, rest)) ?? EXIT.ok;
+    } catch (error) {
+      const hasAdvice = error instanceof OperatorError && error.name === 'CaError' && error.fix;
+      if (id === undefined || !hasAdvice) throw error;
+      throw new OperatorError(withDetails(error, `For this CA, pass --ca ${id} to each command.`));
+    }
+  };
+}

@@ -33,6 +33,7 @@ import {
   installedText,
   keyAt,
   newIntermediateKey,
+  nextCaOption,
   openSession,
   publish,
   saveChain,
@@ -60,7 +61,8 @@ export async function writeRequest(values: OptionValues, context: Context): Prom
   const csr = file.pem;
   if (values.has('json')) show(values, context, { ca: ca.id, csr }, () => '');
   else context.print(csr);
-  context.stderr('next: have the parent CA sign this request, then run: akamu ca import FILE\n');
+  const next = `akamu ca import FILE${nextCaOption(command)}`;
+  context.stderr(`next: have the parent CA sign this request, then run: ${next}\n`);
 }
 
 /** Installs a certificate or CRL that the parent CA has signed. */

@@ -34,6 +34,7 @@ import {
   installedText,
   keyAt,
   newIntermediateKey,
+  nextCaOption,
   openSession,
   requireServer,
   selectCa,
@@ -103,12 +104,15 @@ export async function createRoot(values: OptionValues, context: Context): Promis
   const root = proposal.certificates.at(-1)!;
   const rootPem = toPem('CERTIFICATE', root.der);
   const answer = { ...installed, rootSha256: fingerprint(rootPem), rootPem };
+  const option = nextCaOption(session);
   const next = proposal.changesRoot
     ? 'the old root has expired or was revoked, so clients must install this one now'
-    : 'next: install it on every client, then run akamu ca switch-root';
+    : `next: install it on every client, then run akamu ca switch-root${option}`;
   if (values.has('json')) return show(values, context, answer, () => '');
   context.print(rootPem);
-  const about = `the new root is ${formatSubject(root)}; all roots are served at /ca/roots`;
+  // That path has only the roots of the default CA.
+  const served = option === '' ? '; all roots are served at /ca/roots' : '';
+  const about = `the new root is ${formatSubject(root)}${served}`;
   context.stderr(installedText(installed) + paragraphs(about, next));
 }
 

@@ -36,4 +36,15 @@ test('a key is not sealed under a cluster secret that the server has replaced', 
     assert.not(caWatch.source.files.some(({ key }) => key));
   }));
 
+test('the advice of a command for the other CA does not lead to the default CA', () =>
+  withHost(async (host) => {
+    await host.start();
+    assert.match(await host.run('ca csr --ca lab'), 'then run: akamu ca import FILE --ca lab');
+    assert.match(await host.run('ca switch-root --ca lab'), /^1 .*new-root.* pass --ca lab to/);
+    assert.not.match(await host.run('ca switch-root'), '--ca');
+    const created = await host.run(`ca new-root --ca lab --new-root-key ${host.path('next.pem')}`);
+    assert.match(created, 'then run akamu ca switch-root --ca lab');
+    assert.not.match(created, '/ca/roots');
+  }));
+
 test.run();

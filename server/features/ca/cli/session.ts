@@ -51,6 +51,7 @@ import { hostSecret } from '../host-key.ts';
 import { readHeldRoots } from '../installed-certificates.ts';
 import { weakerProtection } from '../key-protection.ts';
 import { tryNextKey } from '../next-keys.ts';
+import { caOption } from '../next-steps.ts';
 import { newCaConfig, plainConfig } from '../plain-config.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { BACKUP_DUE } from './backup-due.ts';
@@ -109,6 +110,11 @@ export async function selectCa(values: OptionValues, context: Context): Promise<
     throw new AdminFailure({ problem: clock, fix: 'correct the clock and try again' });
   const settings = existsSync(ca.certFile) ? plainConfig(config, ca) : newCaConfig(config, ca.id);
   return { config, ca: settings, caContext, values, context, newKeys: new Map() };
+}
+
+/** The --ca option that a next command needs for the same CA. */
+export function nextCaOption({ config, ca }: CaCommand): string {
+  return caOption(config.ca.find(({ id }) => id === ca.id)!);
 }
 
 /** Opens an existing CA, even an expired one. */

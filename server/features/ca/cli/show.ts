@@ -11,6 +11,7 @@ import { type Context, type OptionValues, textOption } from '../../../cli/comman
 import { WIDTH } from '../../../cli/layout.ts';
 import { formatDetails, formatFingerprint } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
+import { caOption } from '../next-steps.ts';
 import { type CaDetails, type Endpoint, titledChain } from '../queries.ts';
 import { permittedText } from '../subordinates/succession.ts';
 import { exposedKeysText } from './exposed-keys.ts';
@@ -37,7 +38,7 @@ export function chooseCa(items: readonly CaDetails[], wanted: string | undefined
 
 function stateText(ca: CaDetails): string | null {
   if (ca.isRetired) return `retired${ca.isRevoked ? ' and revoked' : ''}; issues no certificates`;
-  return ca.isRevoked ? 'revoked; run: akamu ca renew --new-key' : null;
+  return ca.isRevoked ? `revoked; run: akamu ca renew --new-key${caOption(ca)}` : null;
 }
 
 function caText(ca: CaDetails, nowMs: number): string {
