@@ -11,6 +11,8 @@ const OF_THE_MACHINE: readonly Pattern[] = [
   'slow peer is delaying requests',
   'acknowledging writes that no peer has stored',
   /(?:peer is unreachable|no KEM key for peer).*time/,
+  // After 30 seconds, a peer should have heard of a new node.
+  'X-Akamu-Node-Id header rejected by peer',
   'code="disk-low"',
   /^TOLERATED .*(?:ENOTFOUND|EAI_AGAIN)/,
 ];
@@ -19,8 +21,12 @@ const OF_THE_MACHINE: readonly Pattern[] = [
 export const NODE_STOPS: readonly Pattern[] = [
   /gossip: (?:peer is unreachable|no KEM key for peer|peer may be missing)/,
   'encrypted for a different KEM key',
-  /^TOLERATED .*(?:is closed|is destroyed)$/,
+  /^TOLERATED .*(?:is closed|is destroyed|connection refused)$/,
 ];
+
+/** Which of these a removal causes depends on which node hears of it first. */
+export const NODE_REMOVED: RegExp = /node permanently removed|removed node|this node was removed/;
+export const DATA_LOST: RegExp = /database has lost|journal replayed|code="data-loss"/;
 
 /** The number of the test that started the current work. */
 const starter = new AsyncLocalStorage<number>();

@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert';
 import { passwordCredential } from '../../core/features/enrollment/contract.ts';
 import { hmac } from '../../io/pki/crypto/primitives.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
-import { allowWarnings } from '../../io/testing/warnings.ts';
+import { allowWarnings, NODE_REMOVED } from '../../io/testing/warnings.ts';
 import { runAkamu } from '../../tools/rig/akamu-command.ts';
 import { ENTRY_POINT } from '../../tools/rig/akamu-process.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
@@ -219,14 +219,10 @@ test('responses about certificates, accounts, orders and the logs match their sc
 test('responses about the cluster match their schemas', () => {
   allowWarnings(
     "stopped waiting for the cluster's data",
-    'X-Akamu-Node-Id belongs to a removed node',
-    'a peer reports that this node was removed',
+    NODE_REMOVED,
     'clock confirmed',
     'cluster secret rotated',
-    'node permanently removed',
-    'peer handshake rejected',
     'shared settings differ between nodes',
-    'this node was removed from the cluster',
   );
   return withMembers(async (start) => {
     const a = await start('a', { gossip: {} });

@@ -115,10 +115,7 @@ test('a server that does not know the command, or is not Akamu, is reported as s
   assert.not.match((await akamuAt(answering(404, newer), ['reload'])).err, 'openapi.json');
   const silent = createPlainServer((socket) => socket.resume().end('220 mail.example ESMTP\r\n'));
   const other = await akamuAt(silent, ['cluster', 'status']);
-  assert.match(
-    other.err,
-    /listen_addr = "unix:.*": the response is not plain HTTP; check that this is the address/,
-  );
+  assert.match(other.err, /listen_addr = "unix:.*": the response is not plain HTTP\n$/);
 });
 
 test('sudo is the advice only for the installed service, and not for root', async () => {

@@ -10,9 +10,12 @@ import {
   type TestDatabase,
 } from '../../io/store/testing/test-database.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import { allowWarnings, DATA_LOST } from '../../io/testing/warnings.ts';
 import { until } from '../../tools/rig/until.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member, type MemberOptions } from '../testing/member.ts';
+
+allowWarnings('postgres', 'request processing failed', DATA_LOST);
 
 type Start = (name: string, options?: Partial<MemberOptions>) => Promise<Member>;
 

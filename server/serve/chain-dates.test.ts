@@ -166,7 +166,7 @@ test('an earlier intermediate and its CRL stay in the bundles until it expires',
 });
 
 test('after a move to a new root, the chain to the old one is offered until that expires', async () => {
-  allowWarnings('ca: the certificate of', 'clients that do not trust');
+  allowWarnings('the certificate', 'ca: the certificate of', 'clients that do not trust');
   const old = certify('root', 'root', END_MS);
   const node = await startWith(pemOf(certify('issuing', 'root', END_MS), old));
   await akamu(node, 'ca', 'new-root', ...ROOT_KEY, '--new-root-key', 'next-key.pem', '--yes');

@@ -182,7 +182,7 @@ test("every record of a request has its client's address", async () => {
 });
 
 test('without record_clients, only logins, denials and client health have an address', async () => {
-  allowWarnings('access denied', 'login failed');
+  allowWarnings('requests-denied', 'access denied', 'login failed');
   site.configure({ record_clients: false });
   for (const visit of CHANNELS['through a proxy']!.slice(0, 2)) {
     skipTime(HOUR_MS);

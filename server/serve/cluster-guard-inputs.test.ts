@@ -4,7 +4,7 @@
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { EMPTY_REQUEST } from '../../core/testing/empty-page.ts';
-import { allowWarnings, NODE_STOPS } from '../../io/testing/warnings.ts';
+import { allowWarnings, NODE_REMOVED, NODE_STOPS } from '../../io/testing/warnings.ts';
 import { until } from '../../tools/rig/until.ts';
 import { runExpecting } from '../cli/testing/command.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
@@ -125,7 +125,7 @@ test('gossip.tombstoneTtlMs trips its guard', () =>
   }));
 
 test('gossip.mayRejoin trips its guard', async () => {
-  allowWarnings('node permanently removed', 'the nodes listed as removed will stop serving');
+  allowWarnings(NODE_REMOVED, 'the nodes listed as removed will stop serving');
   const a = await (await FileNode.create()).start();
   const b = await a.addPeer();
   await a.until('list its peer', () => a.text.includes(b.url));

@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST, NODE_REMOVED } from '../../io/testing/warnings.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { runCommand } from '../cli/testing/command.ts';
 import { configAt } from '../cli/testing/node-directory.ts';
@@ -133,9 +133,8 @@ test('a strict cluster recovers from the loss of all nodes, and reports what it 
   allowWarnings(
     'the backup is missing changes made',
     'the backup is missing',
-    'data-loss',
-    'node permanently removed',
-    'the database has lost',
+    DATA_LOST,
+    NODE_REMOVED,
   );
   const [node, survivor, lost] = (await strictCluster(3)) as [FileNode, FileNode, FileNode];
   const lostId = lost.server.engine.running!.node.context.options.node;

@@ -32,6 +32,7 @@ import {
 import { INTERNAL, type Reply, Site } from './testing/site.ts';
 
 allowWarnings(
+  'created the key for a new issuance log',
   'cannot open the database',
   'cannot write its journal',
   'internal-detail',
@@ -367,7 +368,6 @@ function checkOutages(title: string, gossip: string | undefined, outages: Record
   });
 
   test('every route and health check has a request', () => {
-    allowWarnings('created the key for a new issuance log');
     const routes = [
       ...ROUTE_NAMES,
       ...healthPages(site.node.server.engine, () => undefined).keys(),

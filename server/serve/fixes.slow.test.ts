@@ -14,7 +14,7 @@ import { AcmeClient } from '../testing/acme-client.ts';
 import { fixSuite, followFix, jumpClock, shell, singleNode, skipTime } from '../testing/fixes.ts';
 import { standInValidator } from '../testing/member.ts';
 
-allowWarnings('imports-uncovered', 'token-expiring');
+allowWarnings('imported certificate that may have', 'imports-uncovered', 'token-expiring');
 
 const test = fixSuite();
 const opensslTest = skipIf(test, NO_OPENSSL);
@@ -48,7 +48,12 @@ test('pruning that waits for a confirmation', async () => {
 });
 
 test('a TLS certificate that is about to expire', async () => {
-  allowWarnings('config-blocks-clients', 'the server certificate expires soon', 'tls-certificate');
+  allowWarnings(
+    'base_url uses port',
+    'config-blocks-clients',
+    'the server certificate expires soon',
+    'tls-certificate',
+  );
   const files = 'cert_file = "tls-cert.pem"\nkey_file = "tls-key.pem"';
   const node = await singleNode(`[tls]\nenabled = true\n${files}`);
   node.edit((text) => text.replace('acme.test', 'localhost'));

@@ -6,11 +6,11 @@ import { basename, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type Disk, withDisk } from '../../io/testing/unsynced.ts';
-import { allowWarnings } from '../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../io/testing/warnings.ts';
 import { Host, issue, post, revoke } from '../features/journal/testing/host.ts';
 import { type Start, withMembers } from '../testing/members.ts';
 
-allowWarnings('held withdrawals discarded', 'journal replayed', 'the database has lost');
+allowWarnings('held withdrawals discarded', DATA_LOST);
 
 const SLOW_DISK = { syncMs: 40, databases: /\.db/ };
 

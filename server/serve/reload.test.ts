@@ -32,6 +32,8 @@ import type { Check } from '../health/check.ts';
 import { Server } from './server.ts';
 import { BackgroundTasks } from './tasks.ts';
 
+allowWarnings('created a new CA');
+
 const MAIL = { domains: ['mail.test'], from_address: 'ca@mail.test' };
 
 const STARTED: Written = {
@@ -210,7 +212,7 @@ function watchReloadable(keys: SettingTable, fields: Fields, reads: Set<string>,
 }
 
 test('the listeners, the validator, the admin API and the core follow a reload', async () => {
-  allowWarnings('created a new CA', 'unexpected PROXY protocol header');
+  allowWarnings('unexpected PROXY protocol header');
   assert.equal(await settingsInUse(), {
     website: ['https://started.test', 'https://started.test'],
     keepAliveMs: 100_000,

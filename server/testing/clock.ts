@@ -1,6 +1,8 @@
 // A wall clock that stands still, for tests of the exact moment at which something ends.
 // Use it in a `fixSuite`, which restores the clocks, and set it before a node starts.
 
+import { allowWarnings } from '../../io/testing/warnings.ts';
+
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 3_600_000;
 /** Later than the build, because a node refuses to start before that. */
@@ -12,6 +14,7 @@ const stoppedClock = (): number => wallMs;
 
 /** The monotonic clock keeps running, and skips ahead by as much. */
 export function setClock(atMs: number): void {
+  allowWarnings('the clock jumped');
   if (Date.now === stoppedClock && atMs > wallMs) {
     const [now, skippedMs] = [performance.now.bind(performance), atMs - wallMs];
     performance.now = () => now() + skippedMs;

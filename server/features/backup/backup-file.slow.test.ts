@@ -5,10 +5,13 @@ import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { receives, withMembers } from '../../testing/members.ts';
+
+allowWarnings(DATA_LOST, 'the node needs', 'this host has no journal of this');
 
 /** Restores a member from a backup; `databaseOf` names the database before and after. */
 async function drill(databaseOf: (directory: string, use: string) => string): Promise<void> {

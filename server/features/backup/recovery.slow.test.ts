@@ -11,10 +11,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { AkamuProcess } from '../../../tools/rig/akamu-process.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { enter, filesIn } from '../../cli/testing/node-directory.ts';
 import { akamu } from '../journal/testing/host.ts';
+
+allowWarnings('the backup is missing changes made', 'the backup is missing');
 
 const WITH_KEYS = '--ca-files ../passphrase';
 const home = process.cwd();
@@ -96,6 +99,7 @@ test("after `journal forget`, a restore undoes a thief's work, and the audit log
 });
 
 test("the thief's certificate stays revoked, and the operator selects what else to forget", async () => {
+  allowWarnings('this replaces the earlier run');
   const [ours, theirs] = [await issue(), await issue()];
   await akamu(`revoke ${ours} --reason superseded`);
   await akamu(`revoke ${theirs} --reason keyCompromise`);
@@ -127,6 +131,7 @@ test("the thief's certificate stays revoked, and the operator selects what else 
 });
 
 test('a restore says what it loses, and the node reports that until it is accepted', async () => {
+  allowWarnings('may be incomplete', 'this backup is incomplete');
   await akamu(`revoke ${serial}`);
   await akamu('operator create jane --role administrator');
   await akamu('operator delete former');
@@ -166,6 +171,11 @@ test('a restore says what it loses, and the node reports that until it is accept
 });
 
 test('a restore names the node, and warns of an older journal even if the node was idle', async () => {
+  allowWarnings(
+    '--server has no effect',
+    'a restore would be refused',
+    'the backup is newer than the journal',
+  );
   await issue();
   // Its stamp follows within a second.
   await sleep(1_500);

@@ -18,9 +18,12 @@ import {
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
 import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { awaitStore } from '../../node/store.ts';
 import { backUp } from './backup-file.ts';
+
+allowWarnings('this host has no journal of this');
 
 const CHILD = 'restore-until-killed';
 /** The store's methods, in the order of their first call. */

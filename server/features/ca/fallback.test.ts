@@ -13,6 +13,7 @@ import { issuerStandings } from './issuers.ts';
 import { type Host, withHost } from './testing/host.ts';
 
 allowWarnings(
+  'the certificate',
   'Akamu has seen no full CRL',
   'ca: the certificate of',
   'clients that do not trust',

@@ -90,7 +90,7 @@ key_file = "${host.path('twin/key.pem')}"\ncert_file = "${host.path('twin/cert.p
 
 test('later keys follow, with their CRLs and withdrawals, and the commands can renew them', () =>
   withHost(async (host) => {
-    allowWarnings('change withdrawn');
+    allowWarnings('base_url points', 'change withdrawn');
     const ca = (id: string) => host.node.authorities.get(id)!;
     await host.start();
     assert.match(await host.run('ca renew --new-key --delay 0'), /^0 /);
@@ -144,6 +144,7 @@ test('a CA whose files were replaced keeps its first key', () =>
 
 test('a replaced first key is kept under forbid_key_replication, also by a node that joins later', () =>
   withHost(async (host) => {
+    allowWarnings('base_url points');
     const first = await host.startOnce();
     host.replaceFiles();
     await host.startOnce();

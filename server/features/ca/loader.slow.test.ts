@@ -63,6 +63,7 @@ test('config check refuses a replaced key that the start must not replicate', ()
 
 test("config check finds the first key lost if the cluster secret's file is missing", () =>
   withHost(async (host) => {
+    allowWarnings('base_url points');
     await host.startOnce();
     host.replaceFiles();
     assert.match(await host.run('config check'), /^0 /);
@@ -136,7 +137,11 @@ test("a record that gives one key's chain to another key does not stop the start
 
 test('a CA can be renewed with --yes while another one cannot be rebuilt for the plan', () =>
   withHost(async (host) => {
-    allowWarnings('cannot reload the CA', 'request failed with an internal error');
+    allowWarnings(
+      'cannot check the existing',
+      'cannot reload the CA',
+      'request failed with an internal error',
+    );
     await host.startOnce();
     addTwin(host);
     const { authorities } = await host.start();

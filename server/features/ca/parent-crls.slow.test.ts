@@ -12,7 +12,13 @@ import { crlsInPem } from '../../ca/history/crl-files.ts';
 import type { Member } from '../../testing/member.ts';
 import { EXPIRED, manyEntries, OWN_SERIAL, REVOKED_MS, withOldRoot } from './testing/old-root.ts';
 
-allowWarnings('intermediate revoked', 'this CA was created with');
+allowWarnings(
+  'Akamu has seen no full CRL',
+  'not a known intermediate certificate',
+  'revocation from the CRL',
+  'intermediate revoked',
+  'this CA was created with',
+);
 
 const test = skipIf(suite(), NO_OPENSSL);
 const ROOT_LIST = 'ca root-list --root-key @root.key';
@@ -62,6 +68,7 @@ test('a CRL of version 1 in the cert_file of one node reaches the others', () =>
 
 test('expired and partial CRLs are kept, but neither this release nor an earlier one serves them', () =>
   withOldRoot(async (old) => {
+    allowWarnings('a delta or partial CRL', 'it may omit revocations');
     const node = await old.start();
     const partial = ['delta', 'users', 'reasons', 'elsewhere'];
     for (const [at, name] of partial.entries()) {
@@ -113,7 +120,7 @@ test('a longer CRL gives way to a newer one when it expires', () =>
 
 test('a CRL that arrives late does not undo what Akamu has revoked', () =>
   withOldRoot(async (old) => {
-    allowWarnings('root-crl-incomplete');
+    allowWarnings('revocations from the CRL', 'root-crl-incomplete');
     const node = await old.start();
     await old.run(`${ROOT_LIST} --revoke 0c`);
     old.crl('root.crl', { '0a': '', '0b': '' });
@@ -132,6 +139,7 @@ test('a CRL that arrives late does not undo what Akamu has revoked', () =>
 
 test('a hold is kept, and does not hide a later compromise', () =>
   withOldRoot(async (old) => {
+    allowWarnings('on hold');
     await old.start();
     old.crl('root.crl', { '0a': 'certificateHold', '0b': 'certificateHold' });
     assert.match(await old.run('ca import @root.crl'), /warning: .* 2 certificates on hold/);
@@ -169,6 +177,7 @@ test('a root CRL in cert_file that is not served is reported', () =>
 
 test('a CRL that is not valid yet does not remove the current one from cert_file', () =>
   withOldRoot(async (old) => {
+    allowWarnings('not valid until');
     old.appendToCertFile(old.crl('now.crl', { '0a': '' }, { number: '01' }));
     const flags = '-crl_lastupdate 20900101000000Z -crl_nextupdate 20900201000000Z';
     old.crl('next.crl', { '0a': '' }, { number: '02', flags });
@@ -204,7 +213,7 @@ test('a large CRL replicates in parts, and one beyond the limit is refused', () 
 
 test('an unusable CRL is refused, or reported if it is in cert_file', () =>
   withOldRoot(async (old) => {
-    allowWarnings('a CRL in its files cannot be used', 'ca-misconfigured');
+    allowWarnings('a CRL was left out', 'a CRL in its files cannot be used', 'ca-misconfigured');
     old.pki.certify('stranger');
     const cases = [
       [{ by: 'stranger' }, 'no parent of this CA'],
@@ -232,6 +241,7 @@ test("a stopped node keeps the CRL of an intermediate parent, for that parent's 
 
 test('a second CA under an imported root gets no empty CRL, and shares the imported one', () =>
   withOldRoot(async (old) => {
+    allowWarnings('another tool created this root', 'it may omit revocations');
     const path = (file: string) => JSON.stringify(old.pki.path(file));
     mkdirSync(old.pki.path('lab'));
     writeFileSync(old.pki.path('lab/root.pem'), old.read('root.pem'));
@@ -250,7 +260,11 @@ cert_file = ${path('lab/cert.pem')}\nroot_key_file = ${path('root.key')}`;
 
 test("a retired root's last CRL has what it revoked before", () =>
   withOldRoot(async (old) => {
-    allowWarnings('the root CRL is not served');
+    allowWarnings(
+      'clients that do not trust',
+      'this permanently cuts off clients',
+      'the root CRL is not served',
+    );
     old.appendToCertFile(old.crl('root.crl', { '0a': '' }, { flags: EXPIRED }));
     await old.start();
     await old.run('ca new-root --root-key @root.key --new-root-key @new.key --delay 0');
@@ -261,6 +275,7 @@ test("a retired root's last CRL has what it revoked before", () =>
 
 test('root-list points to akamu revoke for a short serial number of the issuing CA', () =>
   withOldRoot(async (old) => {
+    allowWarnings('imported certificate that may have');
     await old.start();
     const extensions = ['basicConstraints=CA:FALSE'];
     old.pki.certify('leaf', { by: 'issuing', serial: '0x0102', extensions });

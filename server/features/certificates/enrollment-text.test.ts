@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { fixSuite, singleNode } from '../../testing/fixes.ts';
 import type { FileNode } from '../cluster/testing/file-node.ts';
 import {
@@ -157,7 +157,7 @@ test('certificates with a compromised key are listed once, and are not said to r
 });
 
 test('a device whose account only the journal has kept is listed without an EAB key', async () => {
-  allowWarnings('journal replayed', 'the database has lost');
+  allowWarnings(DATA_LOST);
   const { node } = await setUp();
   const [database, copy] = [join(node.data, 'akamu.db'), join(node.directory, 'copy.db')];
   await node.stop();

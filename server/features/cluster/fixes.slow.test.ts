@@ -2,14 +2,14 @@
 
 import { cpSync } from 'node:fs';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, NODE_REMOVED } from '../../../io/testing/warnings.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { fixSuite, followFix, shell, skipTime } from '../../testing/fixes.ts';
 import { SHUTDOWN_GRACE_MS } from './restart-grace.ts';
 import { FileNode } from './testing/file-node.ts';
 import { byName, withAddresses } from './testing/resolver.ts';
 
-allowWarnings('node permanently removed');
+allowWarnings(NODE_REMOVED);
 
 const LOG = '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"';
 
@@ -56,6 +56,7 @@ test('a lost node, in a cluster without discovery', async () => {
 });
 
 test('a wrong URL among the peers', async () => {
+  allowWarnings('may be incomplete');
   const { a, b } = await pair();
   setPeers(b, a, await FileNode.create());
   await shell(b, 'akamu reload');

@@ -9,7 +9,7 @@ import { FileNode } from './testing/file-node.ts';
 test.after(FileNode.stopAll);
 
 test('the keys for join requests are derived on demand, from the current secret', async () => {
-  allowWarnings('cluster secret rotated');
+  allowWarnings('a node that was stolen before', 'cluster secret rotated');
   const node = await (await FileNode.create()).start();
   const { engine } = node.server;
   const earlier = engine.gossip() as PeerSide;

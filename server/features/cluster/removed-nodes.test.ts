@@ -5,18 +5,13 @@ import { createServer, type RequestListener } from 'node:http';
 import * as assert from 'uvu/assert';
 import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, NODE_REMOVED } from '../../../io/testing/warnings.ts';
 import { runExpecting } from '../../cli/testing/command.ts';
 import { distinct } from '../../testing/distinct-host.ts';
 import { fixSuite, jumpClock, skipTime } from '../../testing/fixes.ts';
 import { FileNode } from './testing/file-node.ts';
 
-allowWarnings(
-  'ca: the certificate of',
-  'node permanently removed',
-  'the server certificate is not valid yet',
-  'this node was removed from the cluster',
-);
+allowWarnings('ca: the certificate of', NODE_REMOVED, 'the server certificate is not valid yet');
 
 const CODE = 'removed-node-serving';
 const PAUSE_MS = 10_000;
@@ -75,8 +70,7 @@ async function withRemovedUrl(
 
 test('nodes that have removed each other report that, until they have rejoined', async () => {
   allowWarnings(
-    'X-Akamu-Node-Id belongs to a removed node',
-    'a peer reports that this node was removed',
+    NODE_REMOVED,
     'the nodes listed as removed will',
     'peer handshake failed authentication',
   );
@@ -130,11 +124,7 @@ test('node remove asks at a terminal, unless it has --yes', async () => {
 });
 
 test('a node that knows of its removal is not reported', async () => {
-  allowWarnings(
-    'X-Akamu-Node-Id belongs to a removed node',
-    'a peer reports that this node was removed',
-    'peer handshake rejected',
-  );
+  allowWarnings(NODE_REMOVED);
   const { a, b, ids } = await pair();
   await remove(a, ids.b);
   await b.until('stop serving', () => b.server.engine.unreadyReason !== undefined);

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { PROPAGATION_MS } from '../../../core/features/ca/rollover.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { fixSuite, jumpClock, singleNode } from '../../testing/fixes.ts';
 import {
   akamu,
@@ -15,6 +16,7 @@ import {
 const test = fixSuite();
 
 test('a device that trusts only the old root renews through a new intermediate and a new root', async () => {
+  allowWarnings('clients that do not trust');
   const node = await (await withEst(await singleNode())).start();
   const { ca } = connectionTo(node);
   const device = await new Device('r1.net.test').enroll(node, await createKey(node));

@@ -79,7 +79,7 @@ function exchange(request: string): Promise<string> {
 }
 
 test('cacerts has the issuing certificate and, last, the root', async () => {
-  allowWarnings('debug: recording');
+  allowWarnings('recording', 'debug: recording');
   const files = ['cert', 'root'].map((name) =>
     readFileSync(join(node.data, `ca/${name}.pem`), 'utf8'),
   );

@@ -170,6 +170,7 @@ test('a journal that is missing or read-only is a warning, and so is a unit that
 });
 
 test('a password may come from a credential, if the service has one', async () => {
+  allowWarnings('encrypted');
   put({ 'akamu.toml': '[ca]\nkey_password_file = "password"', password: 'a long enough password' });
   createCas();
   const settings = '[ca]\nrequire_encrypted_key = true';
@@ -180,6 +181,7 @@ test('a password may come from a credential, if the service has one', async () =
 });
 
 test('a missing file is an error, unless the start creates it or does not use it', async () => {
+  allowWarnings('does not exist here');
   assert.match(await check('[ca]\nnext_key_files = ["later.pem"]'), NO_CA_YET);
   assert.match(await check('[ca]\nkey_password_file = "none"'), /^1 .*none: no such file/);
   assert.match(await check('[server]\naudit_log_file = "none/log"'), /^1 .*no such directory/);
@@ -208,7 +210,7 @@ test('the database must be readable, and its cluster secret present', async () =
 });
 
 test("name constraints must allow all of the server's names, also before the CA exists", async () => {
-  allowWarnings('clients will reject');
+  allowWarnings('does not exist here', 'clients will reject');
   const good = `${HTTPS}${TLS}[ca]\nname_constraints = ["example.com"]`;
   const bad = `former_base_urls = ["https://old.example.org"]\n${good}`;
   for (const passed of [NO_CA_YET, PASSED]) {
@@ -220,6 +222,7 @@ test("name constraints must allow all of the server's names, also before the CA 
 });
 
 test('a certificate file needs every name, and its intermediate', async () => {
+  allowWarnings('key is readable by other users');
   const ca = createCa(Date.now());
   const { cert, key } = issueToServer(['https://ca.example.com'], ca, 30, Date.now());
   put({ cert, key });

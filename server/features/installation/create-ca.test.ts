@@ -175,7 +175,7 @@ test('a node without data creates no root while its cluster runs, or if it is a 
 });
 
 test('a second CA is created on one node only, even before it has issued anything', async () => {
-  allowWarnings('X-Akamu-Node-Id header rejected by peer', 'shared settings differ between nodes');
+  allowWarnings('shared settings differ between nodes');
   const first = await (await FileNode.create()).start();
   const [second, third] = [await first.addPeer(), await first.addPeer()];
   for (const node of [first, second, third]) addLab(node);

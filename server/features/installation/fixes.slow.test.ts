@@ -3,7 +3,7 @@
 import { appendFileSync, chmodSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS } from '../../../core/lib/time.ts';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { put } from '../../cli/testing/node-directory.ts';
 import { fixSuite, followFix, shell, singleNode, skipTime } from '../../testing/fixes.ts';
 import { nightlyCheck } from '../backup/nightly-check.ts';
@@ -11,11 +11,14 @@ import { hostWithTimer } from '../backup/testing/timer.ts';
 import type { FileNode } from '../cluster/testing/file-node.ts';
 
 allowWarnings(
+  'the backup is missing changes made',
+  'the next start will not apply',
+  'this host has no journal of this',
+  'this node cannot use its journal',
   'held withdrawals discarded',
-  'journal replayed',
+  DATA_LOST,
   'journal-held',
   'journal-replaced',
-  'the database has lost',
 );
 
 const JOURNALS = "Jo's journals";
@@ -74,7 +77,7 @@ test('an old backup', async () => {
 });
 
 test('a restore that has lost a new token', async () => {
-  allowWarnings('data-loss', 'operator-locked');
+  allowWarnings(DATA_LOST, 'operator-locked');
   const node = await backedUp();
   await shell(node, 'akamu operator create owner --role administrator');
   await shell(node, 'akamu backup backup --force');

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { ENTRY_POINT } from '../../../tools/rig/akamu-process.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
@@ -116,6 +117,7 @@ test('a deleted restriction survives repeated reloads and SIGHUP, until the file
 });
 
 test('seemingly inconsistent settings are applied with a warning', async () => {
+  allowWarnings('all private addresses are allowed');
   const networks = 'validation_networks = ["10.0.0.0/8"]';
   write(`[server]\n${networks}\nhttp_validation_allow_private_ips = true\n`);
   const { code, out, err } = await reload();

@@ -4,7 +4,7 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { withHost } from '../ca/testing/host.ts';
 import { issue, problems } from './testing/host.ts';
 import { filesOf, restore, revokeAfterBackup } from './testing/restore.ts';
@@ -20,9 +20,7 @@ test('a restore says what it loses, and a better backup is kept until the loss i
       'may be incomplete',
       'the backup is missing changes made',
       'the backup is missing',
-      'data-loss',
-      'journal replayed',
-      'the database has lost',
+      DATA_LOST,
     );
     await revokeAfterBackup(host);
     await issue(host.node);
@@ -59,7 +57,7 @@ test('the last backup from before rows were lost is kept, and a later one is inc
       'the backup is missing some rows',
       'this backup is incomplete',
       'database records are missing or corrupted',
-      'journal replayed',
+      DATA_LOST,
     );
     await revokeAfterBackup(host);
     await host.stop();

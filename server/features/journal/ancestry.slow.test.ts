@@ -7,7 +7,7 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST, NODE_REMOVED } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { headerLine } from '../../node/journal/lines.ts';
 import type { Member } from '../../testing/member.ts';
@@ -25,13 +25,11 @@ import {
 } from './testing/host.ts';
 
 allowWarnings(
-  'data-loss',
+  DATA_LOST,
   'held withdrawals discarded',
-  'journal replayed',
   'journal-held',
   'journal-replaced',
-  'node permanently removed',
-  'the database has lost',
+  NODE_REMOVED,
 );
 
 const realHostname = os.hostname();

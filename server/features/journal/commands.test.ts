@@ -3,18 +3,14 @@
 import { rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { withHost } from '../ca/testing/host.ts';
 import { crlOf, revoke } from './testing/host.ts';
 import { filesOf, restore, revokeAfterBackup } from './testing/restore.ts';
 
 test('journal forget needs a confirmation, and a stopped node that has not replayed', () =>
   withHost(async (host) => {
-    allowWarnings(
-      'the backup is missing changes made',
-      'journal replayed',
-      'the database has lost',
-    );
+    allowWarnings('the backup is missing changes made', DATA_LOST);
     const serial = await revokeAfterBackup(host);
     assert.match(await host.run('journal forget --yes'), /^1 .*the node is running/);
     await host.stop();
@@ -35,8 +31,7 @@ test("a rehearsal's withdrawals are held until an operator confirms a choice", (
       'the backup is missing changes made',
       'the next start will not apply',
       'this host has no journal of this',
-      'journal replayed',
-      'the database has lost',
+      DATA_LOST,
     );
     const serial = await revokeAfterBackup(host);
     await host.stop();

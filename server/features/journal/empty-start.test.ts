@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { Agent, request } from 'undici';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
 
 allowWarnings('no server is listening');
@@ -163,7 +163,7 @@ test('having waited for a peer does not lift the guard, but giving up does', asy
 });
 
 test('nodes that have all lost their databases do not serve while one holds a revocation', async () => {
-  allowWarnings('journal replayed', 'the database has lost');
+  allowWarnings(DATA_LOST);
   const [a, b] = [await (await FileNode.create()).start(), await FileNode.create()];
   const file = join(a.directory, 'leaf');
   for (const line of [

@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { journalFileOf } from '../../../tools/database/journal-file.ts';
 import { AkamuProcess, ENTRY_POINT } from '../../../tools/rig/akamu-process.ts';
 import { enter } from '../../cli/testing/node-directory.ts';
@@ -58,6 +59,13 @@ test("the manual's rehearsal runs next to the node, and leaves nothing behind", 
 });
 
 test('restore and status say that its journal is missing, and that another is not applied', async () => {
+  allowWarnings(
+    'a restore would be refused',
+    'the backup is missing changes made',
+    'the next start will not apply',
+    'this host has no journal of this',
+    'this node holds withdrawals',
+  );
   await node.stop();
   rmSync(journalFileOf(node));
   await restore();
@@ -73,6 +81,7 @@ test('restore and status say that its journal is missing, and that another is no
 });
 
 test('journal held lists the withdrawals, and changes nothing without a confirmed choice', async () => {
+  allowWarnings('--yes has no effect');
   assert.match(await akamu('journal held --apply', 1), 'pass --yes');
   assert.match(await akamu('journal held --apply --discard --yes', 2), 'not both');
   assert.match(await akamu('journal held other --discard --yes', 1), 'no journal with that ID');

@@ -3,7 +3,7 @@
 import { copyFileSync, rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import type { Member } from '../../testing/member.ts';
 import {
   crlOf,
@@ -15,13 +15,7 @@ import {
   withLaterRevocation,
 } from './testing/host.ts';
 
-allowWarnings(
-  'data-loss',
-  'held withdrawals discarded',
-  'journal replayed',
-  'journal-held',
-  'the database has lost',
-);
+allowWarnings(DATA_LOST, 'held withdrawals discarded', 'journal-held');
 
 const held = async (member: Member) => (await findings(member, 'journal-held')).join();
 

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { withMembers } from '../../testing/members.ts';
 import { goesBackWhileRunning } from './testing/going-back.ts';
@@ -19,11 +19,11 @@ import {
 } from './testing/host.ts';
 
 allowWarnings(
+  'it was replaced by an older copy',
+  'request processing failed',
   'audit log forked after a restore',
   'cannot write its journal',
-  'data-loss',
-  'journal replayed',
-  'the database has lost',
+  DATA_LOST,
 );
 
 test(

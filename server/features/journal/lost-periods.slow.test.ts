@@ -3,14 +3,21 @@
 import { rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { Member } from '../../testing/member.ts';
 import { withHost } from '../ca/testing/host.ts';
 import { issue, onHost, post, problemsAfterSync } from './testing/host.ts';
 import { filesOf, restore } from './testing/restore.ts';
 
-allowWarnings('journal-replaced', 'the database has lost');
+allowWarnings(
+  'may be incomplete',
+  'the backup is missing changes made',
+  'the backup is missing',
+  'this host has no journal of this',
+  'journal-replaced',
+  DATA_LOST,
+);
 
 const REVOKE = 'cert revoke --yes --exact-name';
 const WARNING =

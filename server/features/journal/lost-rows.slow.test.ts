@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { skipIf } from '../../../core/testing/skip.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { AkamuProcess } from '../../../tools/rig/akamu-process.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { runCommand } from '../../cli/testing/command.ts';
@@ -17,6 +18,11 @@ const test = skipIf(suite(), NO_OPENSSL);
 const status = async (): Promise<string> => (await runCommand(['status', '--json'])).out;
 
 test('OCSP still says revoked, and the last intact backup is kept until the loss is accepted', async () => {
+  allowWarnings(
+    'a restore would be refused',
+    'the backup is missing some rows',
+    'this backup is incomplete',
+  );
   const home = process.cwd();
   const validation = { dnsAddress: '127.0.0.1:1', httpPort: 1, tlsAlpnPort: 1 };
   const node = await AkamuProcess.create({ directory: join(tempDir(), 'node'), validation });

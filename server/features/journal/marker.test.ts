@@ -4,10 +4,10 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { crlOf, hadOperator, issue, onHost, problems } from './testing/host.ts';
 
-allowWarnings('data-loss', 'journal replayed', 'journal-held', 'the database has lost');
+allowWarnings(DATA_LOST, 'journal-held');
 
 test(
   'what it lists is repaired or reported, and is held if the journal is missing',

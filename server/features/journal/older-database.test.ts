@@ -4,17 +4,11 @@ import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { goesBackWhileRunning } from './testing/going-back.ts';
 import { findings, hadOperator, issue, onHost, post, problems, revoke } from './testing/host.ts';
 
-allowWarnings(
-  'data-loss',
-  'it was replaced by an older copy',
-  'journal replayed',
-  'request processing failed',
-  'the database has lost',
-);
+allowWarnings(DATA_LOST, 'it was replaced by an older copy', 'request processing failed');
 
 test(
   'a restart replays nothing, and a restore that loses nothing is no finding',

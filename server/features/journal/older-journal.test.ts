@@ -3,11 +3,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { crlOf, issue, onHost, post, problems, revoke } from './testing/host.ts';
 
-allowWarnings('journal replayed', 'journal-replaced');
+allowWarnings(DATA_LOST, 'journal-replaced');
 
 test(
   'it is reported although the image has run for longer, until the loss is accepted',

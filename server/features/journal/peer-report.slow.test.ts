@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { Member } from '../../testing/member.ts';
 import type { Start } from '../../testing/members.ts';
@@ -23,12 +23,10 @@ import {
 allowWarnings(
   'another program has changed',
   'cannot write its journal',
-  'data-loss',
-  'journal replayed',
+  DATA_LOST,
   'journal-held',
   'journal-replaced',
   'message cannot be decrypted',
-  'the database has lost',
 );
 
 const becomesClean = (member: Member) =>

@@ -10,7 +10,7 @@ import { type Callback, test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../io/pki/x509/crl-reader.ts';
 import { copySqlite } from '../../../io/store/sql/sqlite-backup.ts';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { rootListFile } from '../../ca/testing/ceremony.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { OperatorSide } from '../../node/engine.ts';
@@ -22,13 +22,12 @@ import { plainConfig } from '../ca/plain-config.ts';
 import { hadOperator } from './testing/host.ts';
 
 allowWarnings(
+  'root-crl-incomplete',
   'ca-revoked',
-  'data-loss',
+  DATA_LOST,
   'held withdrawals discarded',
-  'journal replayed',
   'journal-held',
   'journal-replaced',
-  'the database has lost',
 );
 
 const HELD = /this node holds a withdrawal of .*akamu journal held/;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { Member } from '../../testing/member.ts';
 import { withMembers } from '../../testing/members.ts';
@@ -21,14 +21,12 @@ import {
 } from './testing/rows.ts';
 
 allowWarnings(
-  'data-loss',
+  DATA_LOST,
   'database records are missing or corrupted',
   'it was replaced by an older copy',
-  'journal replayed',
   'operator-locked',
   'replicas have diverged',
   'request processing failed',
-  'the database has lost',
 );
 
 async function issueRevoked(member: Member): Promise<string> {

@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import type { Member } from '../../testing/member.ts';
 import { issue, onHost, post, revoke } from './testing/host.ts';
@@ -17,9 +17,8 @@ import {
 } from './testing/rows.ts';
 
 allowWarnings(
-  'data-loss',
+  DATA_LOST,
   'database records are missing or corrupted',
-  'journal replayed',
   'login failed',
   'request processing failed',
 );

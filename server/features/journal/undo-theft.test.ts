@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../io/pki/x509/crl-reader.ts';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST, NODE_REMOVED } from '../../../io/testing/warnings.ts';
 import { configAt } from '../../cli/testing/node-directory.ts';
 import { fixSuite, shell } from '../../testing/fixes.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
@@ -33,10 +33,9 @@ test("the thief's revocation is undone, and their certificate stays revoked", as
     'the backup is missing changes made',
     'the backup is missing',
     'held withdrawals discarded',
-    'journal replayed',
+    DATA_LOST,
     'message cannot be decrypted',
-    'node permanently removed',
-    'the database has lost',
+    NODE_REMOVED,
   );
   const a = await (await FileNode.create()).start();
   const b = await a.addPeer();

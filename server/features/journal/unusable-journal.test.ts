@@ -15,7 +15,7 @@ import {
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import {
   crlOf,
@@ -34,11 +34,9 @@ allowWarnings(
   'cannot read a journal',
   'cannot read its journal',
   'cannot write its journal',
-  'data-loss',
-  'journal replayed',
+  DATA_LOST,
   'journal-replaced',
   'belonged to a different CA',
-  'the database has lost',
 );
 
 for (const [name, damage] of Object.entries(DAMAGE)) {

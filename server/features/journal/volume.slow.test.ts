@@ -7,10 +7,13 @@ import { copySqlite } from '../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { FaultyVolume } from '../../../io/testing/faulty-volume.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { runAkamu } from '../../../tools/rig/akamu-command.ts';
 import { AkamuProcess } from '../../../tools/rig/akamu-process.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { akamu, createCertificate, crlOf } from './testing/host.ts';
+
+allowWarnings('this node cannot use its journal');
 
 const WARNING = 'cannot use its journal';
 const home = process.cwd();

@@ -3,6 +3,7 @@
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { fixSuite, followFix, singleNode } from '../../testing/fixes.ts';
@@ -11,6 +12,7 @@ import { notificationJobs } from './job.ts';
 const test = fixSuite();
 
 test('a webhook that was down', async () => {
+  allowWarnings('cannot send notification', 'secret-readable');
   const port = await freeStablePort();
   const node = await singleNode(`[notices]\nwebhook_url = "http://127.0.0.1:${port}"`);
   const { live, reader, tlsFor, slots, health, log, engine } = (await node.start()).server;

@@ -10,6 +10,7 @@ import { gunzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { openReader } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
@@ -37,6 +38,7 @@ async function startMock(
 
 test('a mistyped filter fails an export, but an empty period or a removed CA does not', () =>
   withMembers(async (start, _, directory) => {
+    allowWarnings('--issued-after is later than', 'list the CAs');
     const member = await start('a');
     const client = new AcmeClient();
     await client.register(member);
@@ -87,6 +89,7 @@ test('errors about pruning name the setting in their fix', () =>
 
 test('an archive has the PEM and the revocation, and is selected by expiry', () =>
   withMembers(async (start, _, directory) => {
+    allowWarnings('you can export only from these CAs');
     const member = await start('a');
     const file = join(directory, 'all.jsonl.gz');
     const akamu = commandsFor(member, directory);
@@ -123,6 +126,7 @@ test('an archive has the PEM and the revocation, and is selected by expiry', () 
 
 test('an export warns only if pruning may have left a gap, even under a withdrawn cutoff', () =>
   withMembers(async (_start, atEnd, directory) => {
+    allowWarnings('any certificates that expired before', 'may have been pruned under a cutoff');
     const response = { items: [], next: null, cas: null, days: 30, mayHavePruned: true };
     const akamu = commandsFor(await startMock(atEnd, () => response), directory);
     const file = join(directory, 'archive.jsonl');

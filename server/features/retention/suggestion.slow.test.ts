@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TERMS } from '../../../core/features/acme/records/search-terms.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configText } from '../../testing/installation.ts';
 import { withMembers } from '../../testing/members.ts';
@@ -14,6 +15,7 @@ const SUGGESTION = 'piling up';
 
 test('a retention is suggested for a long history, unless one is set', () =>
   withMembers(async (start, _, directory) => {
+    allowWarnings('base_url points', 'does not exist here', 'expired certificates are piling up');
     const [config, file] = [join(directory, 'akamu.toml'), join(directory, 'a.db')];
     const check = async (more = ''): Promise<string> => {
       writeFileSync(config, configText(directory, `[database]\nurl = "sqlite://${file}"\n${more}`));

@@ -18,7 +18,7 @@ import { encodedOid } from '../../../io/pki/x509/oids.ts';
 import { copySqlite } from '../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import { allowWarnings } from '../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../io/testing/warnings.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { Member } from '../../testing/member.ts';
 import { akamuAt, currentCrl } from './testing/commands.ts';
@@ -314,7 +314,7 @@ test("another tool's CRL and index.txt bring each reason, including a hold", asy
 });
 
 test('the journal brings each revocation back into an older database', async () => {
-  allowWarnings('journal replayed', 'the database has lost');
+  allowWarnings(DATA_LOST);
   await origin.close();
   members.splice(members.indexOf(origin), 1);
   writeFileSync(path('origin.db'), readFileSync(path('before.db')));

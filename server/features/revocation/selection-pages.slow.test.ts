@@ -14,7 +14,7 @@ import { Member } from '../../testing/member.ts';
 import { akamuAt, currentCrl, runRecallJob } from './testing/commands.ts';
 import { importCertificates } from './testing/imported.ts';
 
-allowWarnings('imports-uncovered');
+allowWarnings('imported certificates that may have', 'imports-uncovered');
 
 const ALL = numberedIds(300, '0a');
 const isHit = (index: number): boolean => index % 5 === 0;
@@ -234,6 +234,7 @@ suiteInChromium('an incident in the console', (test, start) => {
 
   test('a recall is not continued once its terms may be out of date', () =>
     withIncident(start, async (visit, other) => {
+      allowWarnings('unknown recall');
       await preview(visit, 'recall', '*.dmz.test', { as: 'old', revokeIn: '1' });
       visit.loss = (reply) => reply.destroy();
       await visit.pressOn('[data-batch]');

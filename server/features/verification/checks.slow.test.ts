@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
+import { allowWarnings } from '../../../io/testing/warnings.ts';
 import { AkamuProcess } from '../../../tools/rig/akamu-process.ts';
 import { OpensslPki } from '../../../tools/rig/openssl-pki.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
@@ -13,6 +14,8 @@ import { openTestbed } from '../../../tools/rig/testbed.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { runOn } from '../ca/testing/command.ts';
 import type { ShownFinding } from '../overview/schemas.ts';
+
+allowWarnings('clients would reject', 'imported certificate that may have');
 
 const testbed = await openTestbed();
 /** Each test has its own. */
@@ -108,6 +111,7 @@ async function moveFromEasyRsa(): Promise<void> {
 }
 
 test('a healthy node has no finding or warning through a renewal, a rollover and a new root', async () => {
+  allowWarnings('clients that do not trust');
   setOcspUrl(`${plain}/ca/ocsp`);
   await node.start();
   const steps = [
@@ -135,6 +139,7 @@ test('a healthy node has no finding or warning through a renewal, a rollover and
 });
 
 test('a wrong OCSP URL is a warning until its certificates are renewed, also after an upgrade', async () => {
+  allowWarnings('some clients would reject', 'the renewal is valid');
   setOcspUrl(`${plain}/ocsp`);
   await node.start();
   await issue('old', ' --days 30');
@@ -223,6 +228,7 @@ test('a renewal warns of the certificates that pin the CA certificate, which the
 });
 
 test('a CRL listener that is removed is a warning before the restart, and a finding after it', async () => {
+  allowWarnings('no CRL would list');
   await node.start();
   for (const name of ['valid', 'revoked']) await issue(name);
   await run(`revoke ${serialIn('revoked.crt')}`);
@@ -323,6 +329,7 @@ test("a parent's CRL that is about to expire is a warning, until a new one is im
 });
 
 test('a reload warns that a restart would fail, and still succeeds', async () => {
+  allowWarnings('a restart would fail');
   await node.start();
   writeFileSync(node.issuerFile, 'junk');
   assert.match(await run('reload'), /warning: a restart would fail: cert_file/);

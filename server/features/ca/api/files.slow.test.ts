@@ -136,7 +136,11 @@ test('stored junk is not mistaken for the copy of the first key', () => {
 });
 
 test('a root CRL holds 4,000 entries, and a full one does not block a renewal', () => {
-  allowWarnings('intermediate revoked');
+  allowWarnings(
+    'not a known intermediate certificate',
+    'the root CRL is too large',
+    'intermediate revoked',
+  );
   return withNode(async ({ config, akamuCa }) => {
     growRootCrl(config, 4000);
     const revoked = await akamuCa('root-list', '--revoke', '1234');

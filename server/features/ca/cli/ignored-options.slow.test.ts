@@ -9,7 +9,7 @@ import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { ignoredOptions } from '../../../cli/testing/command.ts';
 import { type OldRoot, OWN_SERIAL, withOldRoot } from '../testing/old-root.ts';
 
-allowWarnings('this CA was created with');
+allowWarnings('--delay has no effect', 'this CA was created with');
 
 const test = skipIf(suite(), NO_OPENSSL);
 const ROOT = '--root-key @root.key';
@@ -20,6 +20,11 @@ async function assertIgnored(old: OldRoot, line: string, ...expected: string[]):
 
 test('a password counts as used only if it opens or encrypts a key', () =>
   withOldRoot(async (old) => {
+    allowWarnings(
+      '--new-root-password-file has no',
+      '--old-password-file has no effect',
+      '--root-password-file has no effect',
+    );
     await old.start();
     writeFileSync(old.pki.path('password'), 'a long enough password');
     const root = `${ROOT} --root-password-file @password --dry-run --json`;
@@ -41,6 +46,11 @@ test('a password counts as used only if it opens or encrypts a key', () =>
 
 test('ca import warns of the options that do not apply to its file', () =>
   withOldRoot(async (old) => {
+    allowWarnings(
+      '--key has no effect',
+      '--new-root has no effect',
+      '--password-file has no effect',
+    );
     await old.start();
     old.crl('root.crl', {}, { number: '01' });
     const options = '--key @root.key --password-file @absent --new-root --delay 5';
@@ -54,6 +64,7 @@ test('ca import warns of the options that do not apply to its file', () =>
 
 test('a CA without a certificate has no key or root to replace', () =>
   withOldRoot(async (old) => {
+    allowWarnings('--new-key has no effect', '--new-root has no effect');
     rmSync(old.pki.path('ca/cert.pem'));
     await assertIgnored(old, 'ca csr --new-key', 'new-key');
     const line = 'ca import @issuing.pem --chain @root.pem --new-root --delay 5';
@@ -62,6 +73,7 @@ test('a CA without a certificate has no key or root to replace', () =>
 
 test('a CA that is its own root needs no root key', () =>
   withOldRoot(async (old) => {
+    allowWarnings('--root-key has no effect');
     old.pki.certify('own', { days: 60 });
     cpSync(old.pki.path('own.key'), old.pki.path('ca/key.pem'));
     cpSync(old.pki.path('own.pem'), old.pki.path('ca/cert.pem'));
@@ -70,7 +82,15 @@ test('a CA that is its own root needs no root key', () =>
 
 test('ca sign and ca root-list warn of an option that depends on another', () =>
   withOldRoot(async (old) => {
-    allowWarnings('ca-revoked', 'intermediate revoked');
+    allowWarnings(
+      '--any-uri has no effect',
+      '--force has no effect',
+      '--reason has no effect',
+      'Akamu has seen no full CRL',
+      'this stops CA main from issuing',
+      'ca-revoked',
+      'intermediate revoked',
+    );
     await old.start();
     old.pki.run(
       ...'req -new -newkey ed25519 -nodes -subj /CN=sub -keyout sub.key -out sub.csr'.split(' '),

@@ -35,7 +35,7 @@ import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
 import { rootMetadata } from '../installed-certificates.ts';
 
-allowWarnings('this CA was created with');
+allowWarnings('clients that do not trust', 'this CA was created with');
 
 const test = skipIf(suite(), NO_OPENSSL);
 
@@ -348,7 +348,12 @@ test('a key that was replaced is not moved to a token, whether or not the server
 });
 
 test('a revoked key is not requested, imported or renewed, even while the server is down', async () => {
-  allowWarnings('ca-revoked', 'intermediate revoked');
+  allowWarnings(
+    'Akamu has seen no full CRL',
+    'this stops CA main from issuing',
+    'ca-revoked',
+    'intermediate revoked',
+  );
   const host = Host.under('revoked', {});
   await host.start();
   await host.request('', {});
@@ -408,7 +413,11 @@ test('a new root serves clients of either root, before and after the switch', as
 });
 
 test('a key that both roots certified outlives the retirement of the old one', async () => {
-  allowWarnings('intermediate revoked');
+  allowWarnings(
+    'Akamu has seen no full CRL',
+    'this permanently cuts off clients',
+    'intermediate revoked',
+  );
   const host = Host.under('retired', PATH_LENGTH_1);
   await host.start();
   // The new root starts a second after the old one.
@@ -445,6 +454,7 @@ test('a new chain must suit the root that clients hold, even after it was reissu
 });
 
 test('a request for a first or a new key has the configured subject fields', async () => {
+  allowWarnings('--new-key has no effect');
   const [first, running] = [new Host('subject'), Host.under('new-subject', {})];
   first.pki.certify('root');
   await running.start();
@@ -457,6 +467,7 @@ test('a request for a first or a new key has the configured subject fields', asy
 });
 
 test('a root that expires early caps leaves, and a cross-certificate does not', async () => {
+  allowWarnings('the certificate');
   const host = Host.under('expiring', { days: 30 });
   const before = await host.latest();
   assert.ok(

@@ -5,6 +5,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { Agent, get } from 'node:https';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { createNode } from '../../../../tools/load/akamu.ts';
 import type { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
@@ -12,6 +13,8 @@ import { openTestbed } from '../../../../tools/rig/testbed.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import type { Context } from '../../../cli/command.ts';
 import { runOn } from '../testing/command.ts';
+
+allowWarnings('this breaks the chain');
 
 const testbed = await openTestbed();
 /** Each test has its own. */
@@ -74,6 +77,7 @@ function signClient(name: string, by: string): void {
 }
 
 test('a refusal, a dry run and a declined question change nothing', async () => {
+  allowWarnings('this stops CA default from issuing');
   await issue('a');
   const serial = serialIn('cert.pem');
   writeFileSync(pki.path('password'), 'a long enough password\n', { mode: 0o600 });
@@ -117,6 +121,13 @@ test('a refusal, a dry run and a declined question change nothing', async () => 
 });
 
 test('--undo --yes keeps what our own roots certified, and a terminal can withdraw it', async () => {
+  allowWarnings(
+    'a stolen node can forge times',
+    'kept ca-chain CA default',
+    'kept ca-key CA default',
+    'withdrawing ca-chain CA default',
+    'withdrawing ca-key CA default',
+  );
   await run('ca new-root --new-root-key @next.key --delay 0');
   await run('ca renew --new-key --root-key @next.key --delay 0');
   await issue('a');
@@ -144,6 +155,13 @@ test('a certificate that was overwritten while the server was stopped is revoked
 });
 
 test('a retired root is neither offered nor trusted, even after a restore', async () => {
+  allowWarnings(
+    'clients that do not trust',
+    'other nodes still have these changes',
+    'the backup is missing changes made',
+    'the backup is missing',
+    'this permanently cuts off clients',
+  );
   signClient('thief', 'root');
   const logIn = await operator('thief');
   await issue('old');
@@ -206,6 +224,11 @@ test('a retired root is neither offered nor trusted, even after a restore', asyn
 });
 
 test('a revoked CA stays rejected on later requests, and after its key file is deleted', async () => {
+  allowWarnings(
+    'not a known intermediate certificate',
+    'this stops CA default from issuing',
+    'unlimited_starts',
+  );
   pki.certify('sub', { by: 'root', serial: '0x1000' });
   await run('ca root-list --revoke 1000');
   // One agent reuses its connection, and the other would resume its TLS session.

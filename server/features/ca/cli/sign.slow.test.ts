@@ -6,6 +6,7 @@ import { get } from 'node:https';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toPem } from '../../../../io/pki/pem.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { createNode } from '../../../../tools/load/akamu.ts';
 import type { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
@@ -15,6 +16,8 @@ import type { Context } from '../../../cli/command.ts';
 import { sentenceParts } from '../../audit/sentences.ts';
 import { constraintsQuestion } from '../../cluster/cli/questions.ts';
 import { runOn } from '../testing/command.ts';
+
+allowWarnings('it can certify any URI', 'this breaks every chain through');
 
 const testbed = await openTestbed();
 /** Each test has its own. */
@@ -198,6 +201,7 @@ test('--name-constraints accepts the same lists as akamu init', async () => {
 });
 
 test("it stays within the root's constraints, and a CA that is its own root first needs an intermediate", async () => {
+  allowWarnings('Akamu has seen no full CRL', 'it names no CRL', 'under this root');
   const limits =
     'permitted;DNS:example.com,permitted;email:example.com,permitted;IP:10.0.0.0/255.255.0.0,permitted;URI:example.com';
   const extensions = [
@@ -286,6 +290,7 @@ test('clients enforce its constraints on every type of name, whatever the CSR as
 });
 
 test('a CA with the same subject and another key replaces only the one that is named', async () => {
+  allowWarnings('it has the same subject as', 'the backup is missing changes made');
   await node.start();
   await run('backup @before');
   for (const name of ['east', 'west', 'next']) request(name, '/CN=Mesh');
@@ -318,6 +323,14 @@ test('a CA with the same subject and another key replaces only the one that is n
 });
 
 test('a renewal warns of what it drops or widens, before it asks', async () => {
+  allowWarnings(
+    'the renewal adds CN',
+    'the renewal also permits DNS',
+    'the renewal also permits all URI',
+    'the renewal changes the path length',
+    'the renewal drops CN',
+    'the renewal no longer permits IP',
+  );
   await node.start();
   request('sub');
   request('renamed');
@@ -340,6 +353,7 @@ test('a renewal warns of what it drops or widens, before it asks', async () => {
 });
 
 test('its revocation survives a renewal, later CRLs and a restore, and sticks to its key', async () => {
+  allowWarnings('the backup is missing changes made');
   await node.start();
   await run('backup @before');
   request('sub');
@@ -368,6 +382,13 @@ test('its revocation survives a renewal, later CRLs and a restore, and sticks to
 });
 
 test('it moves to a new root, and retiring the old root revokes the old certificate', async () => {
+  allowWarnings(
+    'clients that do not trust',
+    'the renewal has another issuer',
+    'the renewal replaces CRL location',
+    'the renewal replaces issuer location',
+    'this permanently cuts off clients',
+  );
   await node.start();
   cpSync(pki.path('root-key.pem'), pki.path('offline.key'));
   rmSync(pki.path('root-key.pem'));

@@ -16,7 +16,14 @@ import { succeeds } from '../../../ca/testing/openssl.ts';
 import { ignoredOptions, runCommand } from '../../../cli/testing/command.ts';
 import { withMembers } from '../../../testing/members.ts';
 
-allowWarnings('issuance failed');
+allowWarnings(
+  'imported certificate that may have',
+  'imported certificates that may have',
+  'the renewal allows only extended key',
+  'the renewal allows only key usage',
+  'the renewal is valid',
+  'issuance failed',
+);
 
 const test = skipIf(suite(), NO_OPENSSL);
 
@@ -287,6 +294,7 @@ test('a renewal replaces the file that it was given, and the key in it or beside
 
 test('an imported person is renewed only through a profile for people, and then counts as renewed', () =>
   withNode(async ({ issued, refusal, imported, found }) => {
+    allowWarnings('the renewal drops O');
     const cases = [
       ['alice', '/CN=alice', 'extendedKeyUsage=clientAuth'],
       ['Bob Roe', '/O=Corp/CN=Users/CN=Bob Roe', 'keyUsage=digitalSignature'],
@@ -305,6 +313,13 @@ test('an imported person is renewed only through a profile for people, and then 
 
 test('an imported server is renewed without a profile', () =>
   withNode(async ({ issued, refusal, imported }) => {
+    allowWarnings(
+      'the renewal adds CN',
+      'the renewal adds SAN',
+      'the renewal adds extended key usage',
+      'the renewal drops CN',
+      'the renewal drops extended key usage',
+    );
     const bare = await imported('a.pem', '/CN=nas', 'extendedKeyUsage=serverAuth,codeSigning');
     const first = await issued('a.crt', 'renew', bare);
     assert.equal(first.names, ['CN=nas', 'DNS:nas']);
@@ -320,6 +335,11 @@ test('an imported server is renewed without a profile', () =>
 
 test('a renewal and its preview warn of dropped fields, and an unchanged renewal does not warn', () =>
   withNode(async ({ path, cert, issued, imported }) => {
+    allowWarnings(
+      'the renewal drops O',
+      'the renewal drops certificate policy',
+      'the renewal drops extension',
+    );
     const file = await imported(
       'a.pem',
       '/O=Corp/CN=Jane',
@@ -390,6 +410,7 @@ test('the error for an expired file lists its names, and the commands that issue
 
 test('a renewal says so if it leaves the named file as it was', () =>
   withNode(async ({ path, cert, issued, csr }) => {
+    allowWarnings('the renewal does not change');
     const { err } = await issued('a.crt', 'create', 'a.test', ...EC);
     const renew = async (...args: string[]) => {
       const run = await cert('renew', ...args);
@@ -410,6 +431,14 @@ test('a renewal says so if it leaves the named file as it was', () =>
 
 test('an option that has no effect gets a warning, also with --json', () =>
   withNode(async ({ path, cert, issued, csr }) => {
+    allowWarnings(
+      '--common-name has no effect',
+      '--config has no effect',
+      '--force has no effect',
+      '--format has no effect',
+      '--root-file has no effect',
+      'the renewal does not change',
+    );
     const ignored = async (...args: string[]) => {
       const { code, out, err } = await cert(...args, '--json');
       assert.is(code, 0, err);

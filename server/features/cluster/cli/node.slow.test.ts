@@ -38,7 +38,7 @@ test('a node that was never started has no identity, and the fix is named', asyn
 });
 
 test('an invited node whose peer is lost serves once it is told to stop waiting', async () => {
-  allowWarnings("stopped waiting for the cluster's data");
+  allowWarnings('may be incomplete', "stopped waiting for the cluster's data");
   const lost = `http://127.0.0.1:${await freeStablePort()}`;
   await (await Member.start({ directory, name: 'first' })).close();
   const gossip = { peers: [lost], existingCluster: true };

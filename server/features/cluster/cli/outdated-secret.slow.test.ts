@@ -4,6 +4,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { createNode } from '../../../../tools/load/akamu.ts';
 import type { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { openTestbed } from '../../../../tools/rig/testbed.ts';
@@ -43,6 +44,7 @@ async function says(node: AkamuProcess, command: string, expected: RegExp): Prom
 }
 
 test('an old invitation and an old snapshot are told of their secret, and how to return', async () => {
+  allowWarnings('a node that was stolen before', 'this node has an outdated cluster');
   const a = await create('a');
   await a.start();
   const b = await create('b', a);

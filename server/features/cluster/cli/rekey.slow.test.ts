@@ -15,6 +15,7 @@ import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.
 import { readNodeKeys } from '../../../../io/peer/identity/node-keys.ts';
 import { unsealAny } from '../../../../io/pki/crypto/sealing.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { createNode } from '../../../../tools/load/akamu.ts';
 import { CsrPool } from '../../../../tools/load/csr-pool.ts';
 import { issueAt } from '../../../../tools/load/load.ts';
@@ -133,6 +134,15 @@ async function changeTypes(node: AkamuProcess, ...filters: readonly string[]): P
 }
 
 test('after the runbook, the files of a stolen node admit no node and open nothing new', async () => {
+  allowWarnings(
+    '--yes removes no nodes',
+    'a node that was stolen before',
+    'a stolen node can forge times',
+    'cannot undo operator jane',
+    'clients that do not trust',
+    'this breaks the chain',
+    'withdrawing ca-chain CA default',
+  );
   const a = await create('a');
   await a.start();
   cpSync(join(a.caDirectory, 'root-key.pem'), rootKey[1]!);
@@ -315,6 +325,7 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
 });
 
 test('keys from before a rotation are listed, and a revocation does not hand over to one', async () => {
+  allowWarnings('a node that was stolen before');
   const node = await create('pending');
   await node.start();
   const shown = async (): Promise<string> => (await attempt(node, 'ca', 'show')).out;

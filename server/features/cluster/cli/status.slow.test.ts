@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import { allowWarnings } from '../../../../io/testing/warnings.ts';
+import { allowWarnings, NODE_REMOVED, NODE_STOPS } from '../../../../io/testing/warnings.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { painter } from '../../../cli/layout.ts';
@@ -156,7 +156,7 @@ test('the status of a server that is down is a failure with a fix', async () => 
 });
 
 test('a cluster is watched while a node joins it, and while one is removed', async () => {
-  allowWarnings('node permanently removed', 'this node was removed from the cluster');
+  allowWarnings(...NODE_STOPS, NODE_REMOVED);
   const a = await Member.start({ directory, name: 'a', gossip: {} });
   const b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
   try {
@@ -215,7 +215,7 @@ test('a cluster is watched while a node joins it, and while one is removed', asy
 });
 
 test('a node that just stopped can be removed, even if another now has its URL', async () => {
-  allowWarnings('X-Akamu-Node-Id header rejected by peer', 'node permanently removed');
+  allowWarnings(NODE_REMOVED);
   const a = await Member.start({ directory, name: 'a', gossip: {} });
   const b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
   const c = await Member.start({ directory, name: 'c', gossip: { peers: [a.url] } });

@@ -7,7 +7,7 @@ import { REFUSALS } from '../../../../core/channel/refusal.ts';
 import { NODE_ID_HEADER } from '../../../../io/peer/channel/channel.ts';
 import { PeerClient } from '../../../../io/peer/https-client.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../../../io/peer/paths.ts';
-import { allowWarnings } from '../../../../io/testing/warnings.ts';
+import { allowWarnings, NODE_REMOVED } from '../../../../io/testing/warnings.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import type { Driver } from '../../../driver.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
@@ -61,7 +61,7 @@ test('writes between rounds are pushed by fast call, or sealed if there is no ke
 });
 
 test('a removed member has its fast calls refused', async () => {
-  allowWarnings('message cannot be decrypted');
+  allowWarnings(NODE_REMOVED, 'message cannot be decrypted');
   await withMembers(async (start) => {
     const [a, b] = await pair(start);
     const client = new PeerClient();

@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { AcmeClient, http01Solver } from '../../../../tools/rig/acme-client.ts';
 import { getAdminText } from '../../../../tools/rig/admin.ts';
 import type { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
@@ -93,6 +94,7 @@ function untilDegraded(node: AkamuProcess): Promise<void> {
 }
 
 test('a renewal, a rollover and a new root cause no error or warning', async () => {
+  allowWarnings('clients that do not trust');
   const rootKey = `--root-key ${nodes[0]!.caDirectory}/root-key.pem`;
   const problems = await problemsDuring(async () => {
     await Promise.all(nodes.map(issueAndRevoke));

@@ -4,6 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { REFUSALS } from '../../../../core/channel/refusal.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { openStore } from '../../../node/store.ts';
 import { databaseConfig } from '../../../testing/config.ts';
 import {
@@ -13,6 +14,8 @@ import {
   untilSynced,
   withNodes,
 } from '../testing/tapped-nodes.ts';
+
+allowWarnings('a node that was stolen before', 'this host has no journal of this', 'this node');
 
 /** Backs up `original`, rekeys, and restores the backup on a spare host, which is not started. */
 async function oldCopy(rig: Rig, original: TappedNode, peer: TappedNode): Promise<TappedNode> {

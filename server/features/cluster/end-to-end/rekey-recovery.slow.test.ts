@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, renameSync, rmdirSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { REFUSALS } from '../../../../core/channel/refusal.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { CsrPool } from '../../../../tools/load/csr-pool.ts';
 import { openClients, runFlows } from '../../../../tools/load/load.ts';
 import {
@@ -13,6 +14,8 @@ import {
   untilSynced,
   withNodes,
 } from '../testing/tapped-nodes.ts';
+
+allowWarnings('a node that was stolen before');
 
 /** Takes a rekey to one step, and holds `node` there. Returns the new fingerprint. */
 type Step = (node: TappedNode, peer: TappedNode) => Promise<string>;
@@ -102,6 +105,7 @@ test('concurrent rekeys converge, also if all nodes crash before they learn of b
 
 test('an old database is accepted with the current secret file, and only with that', () =>
   withNodes(2, async (_, a, b) => {
+    allowWarnings('this host has no journal of this');
     const backup = await b.backUp();
     await a.rekey();
     await b.restoreDatabase(backup);
@@ -120,6 +124,7 @@ test('an old database is accepted with the current secret file, and only with th
 
 test('all nodes recover from backups from before a rekey, with either secret file', () =>
   withNodes(2, async (_, a, b) => {
+    allowWarnings('this host has no journal of this');
     const backups = [await a.backUp(), await b.backUp()] as const;
     await a.rekey();
     for (const restore of ['restoreDatabase', 'restoreAll'] as const) {

@@ -3,12 +3,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../../io/testing/warnings.ts';
+import { allowWarnings, NODE_REMOVED } from '../../../../io/testing/warnings.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { INTERVAL_SECS, remove, served } from '../../../testing/removal.ts';
 import { withNodes } from '../testing/tapped-nodes.ts';
+
+allowWarnings('a node that was stolen before');
 
 /**
  * The node is notified, and does not serve even after its startup wait. On a busy machine that wait
@@ -26,13 +28,7 @@ async function servesNoMore(member: Member): Promise<void> {
 }
 
 test('a node that was removed while down is notified when it returns, and stops serving', async () => {
-  allowWarnings(
-    'X-Akamu-Node-Id belongs to a removed node',
-    'a peer reports that this node was removed',
-    'node permanently removed',
-    'peer handshake rejected',
-    'this node was removed from the cluster',
-  );
+  allowWarnings(NODE_REMOVED);
   await withMembers(async (start) => {
     const gossip = { intervalSecs: INTERVAL_SECS };
     const a = await start('a', { gossip });
@@ -72,13 +68,7 @@ test('a node that was removed while down is notified when it returns, and stops 
 });
 
 test('a removed node is notified by members that it has never met', async () => {
-  allowWarnings(
-    'X-Akamu-Node-Id belongs to a removed node',
-    'a peer reports that this node was removed',
-    'node permanently removed',
-    'peer handshake rejected',
-    'this node was removed from the cluster',
-  );
+  allowWarnings(NODE_REMOVED);
   await withMembers(async (start) => {
     const gossip = { intervalSecs: INTERVAL_SECS };
     const a = await start('a', { gossip });

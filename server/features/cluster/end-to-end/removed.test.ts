@@ -1,17 +1,13 @@
 // What happens when a node that was removed while down is restarted.
 
 import { test } from 'uvu';
-import { allowWarnings } from '../../../../io/testing/warnings.ts';
+import { allowWarnings, NODE_REMOVED } from '../../../../io/testing/warnings.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { INTERVAL_SECS, remove, served } from '../../../testing/removal.ts';
 
 test('a removed passive node is notified by the member that finds it', async () => {
-  allowWarnings(
-    'node permanently removed',
-    'peer handshake rejected',
-    'this node was removed from the cluster',
-  );
+  allowWarnings(NODE_REMOVED);
   await withMembers(async (start) => {
     const gossip = { intervalSecs: INTERVAL_SECS };
     const a = await start('a', { gossip });

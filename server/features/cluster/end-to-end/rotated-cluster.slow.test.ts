@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../../../io/testing/warnings.ts';
+import { allowWarnings, DATA_LOST } from '../../../../io/testing/warnings.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
@@ -14,7 +14,7 @@ import { descriptorOf, exchange, rotate } from '../../../testing/rotation.ts';
 allowWarnings(
   'audit log forked after a restore',
   'message cannot be decrypted',
-  'the database has lost',
+  DATA_LOST,
   'verify_and_open response failed',
 );
 

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import { allowWarnings } from '../../../../io/testing/warnings.ts';
+import { allowWarnings, NODE_REMOVED } from '../../../../io/testing/warnings.ts';
 import { createDatabase, DATABASE_KINDS, missingFor } from '../../../../tools/rig/databases.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
@@ -109,7 +109,7 @@ test('the first node is marked once another has joined, and survives the loss of
 });
 
 test("marking neither applies nor hides the operator's edits", async () => {
-  allowWarnings('node permanently removed', 'setting changed');
+  allowWarnings(NODE_REMOVED, 'setting changed');
   const first = await firstNode();
   first.edit((text) => `${text}fan_out = 2\n`);
   reload(first);
@@ -132,9 +132,8 @@ test("marking neither applies nor hides the operator's edits", async () => {
 test('the list follows a peer that is moved, replaced and removed, and the mark stays', async () => {
   allowWarnings(
     "stopped waiting for the cluster's data",
-    'X-Akamu-Node-Id header rejected by peer',
     'message cannot be decrypted',
-    'node permanently removed',
+    NODE_REMOVED,
   );
   const first = await firstNode();
   const second = await first.addPeer();
@@ -166,7 +165,7 @@ test('the list follows a peer that is moved, replaced and removed, and the mark 
 });
 
 test('after a refused start, a backup from before the join restores the node', async () => {
-  allowWarnings('cannot write its journal');
+  allowWarnings('stays as it', 'this host has no journal of this', 'cannot write its journal');
   const first = await firstNode();
   const [backup, passphrase] = [join(first.directory, 'backup'), join(first.directory, 'phrase')];
   writeFileSync(passphrase, 'a long enough passphrase', { mode: 0o600 });

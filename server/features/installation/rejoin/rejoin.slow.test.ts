@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { type Callback, test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { AcmeClient, http01Solver } from '../../../../tools/rig/acme-client.ts';
 import { fetchAdmin } from '../../../../tools/rig/admin.ts';
 import type { AkamuOptions, AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
@@ -19,6 +20,14 @@ import { openTestbed, type Testbed } from '../../../../tools/rig/testbed.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import type { LogStatus } from '../../issuance-log/schemas.ts';
+
+allowWarnings(
+  'a node that was stolen before',
+  'cannot check whether',
+  'may be incomplete',
+  'the backup is missing changes made',
+  'the nodes listed as removed will',
+);
 
 type Nodes = readonly AkamuProcess[];
 

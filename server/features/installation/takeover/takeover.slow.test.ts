@@ -18,6 +18,7 @@ import { skipIf } from '../../../../core/testing/skip.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { withFailingRename } from '../../../../io/testing/failing-rename.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { allowWarnings } from '../../../../io/testing/warnings.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { ignoredOptions, runCommand } from '../../../cli/testing/command.ts';
@@ -145,6 +146,7 @@ test('a missing or wrong password is reported with the file and the flag', async
 });
 
 test('a key is stored unencrypted only on request, and with a warning', async () => {
+  allowWarnings('the old key was encrypted');
   placeStepCa();
   const run = await init(...passwordOption('issuing'), '--key-password-file', 'none');
   await assertTakenOver(run, 'issuing');
@@ -260,6 +262,7 @@ test('a hold that the parent has released is no revocation', async () => {
 });
 
 test('a CRL of over 1 MiB is checked, and no older one passes for it', async () => {
+  allowWarnings('too large for cert_file');
   rootCrl('first.crl');
   rootCrl('revoking.crl', entries(18_000) + entry('4D'));
   place({ all: 'issuing.pem root.pem issuing.key', a: 'first.crl', b: 'revoking.crl' });
@@ -273,6 +276,7 @@ test('a CRL of over 1 MiB is checked, and no older one passes for it', async () 
 });
 
 test("a parent's CRL that is damaged or signed with SHA-1 is reported", async () => {
+  allowWarnings('copy the whole file again', 'this CRL was not kept');
   rootCrl('weak.crl', entry('0A'), 'sha1');
   place({ all: 'issuing.pem root.pem issuing.key', a: 'weak.crl' });
   writeFileSync(join(OLD, 'b'), '-----BEGIN X509 CRL-----\nMIIB');
@@ -373,6 +377,7 @@ test('a config file in another directory gets absolute paths', async () => {
 });
 
 test('only operators can use a profile with client_auth, also in a cluster', async () => {
+  allowWarnings('no server is listening');
   place({ all: 'issuing.pem root.pem issuing.key' });
   const config = await assertTakenOver(await init('--address', '10.1.2.3'), 'issuing');
   assert.is(config.gossip?.listenAddr, '10.1.2.3:8082');
@@ -393,6 +398,7 @@ test('options that contradict --from, or lack it, are usage errors', async () =>
 });
 
 test('a password for a plain key, and "none" for a constrained CA, get a warning', async () => {
+  allowWarnings('--from-password-file has no effect', '--name-constraints has no effect');
   pki.certify('limited', { by: 'root', extensions: ['nameConstraints=permitted;DNS:corp.test'] });
   place({ all: 'limited.pem limited.key root.pem' });
   const { code, err } = await init('--name-constraints', 'none', '--from-password-file', 'absent');

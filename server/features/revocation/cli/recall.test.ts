@@ -85,6 +85,7 @@ function listLengths(recall: string): Promise<number[]> {
 }
 
 test('invalid input is a usage error, and an empty selection is reported', async () => {
+  allowWarnings('unknown recall');
   for (const [args, expected] of [
     [['cert', 'list', '--progress', 'waiting'], /--progress needs --recall/],
     [['recall', 'start'], /select certificates with a filter; --ca ID selects all/],

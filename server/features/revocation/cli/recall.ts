@@ -36,7 +36,10 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   if (typeof reason !== 'number') throw new UsageError(reason);
   const revokeInDays = daysOption(values, 'revoke-in', REVOKE_IN_DAYS);
   if (Object.values(query).every((value) => value === undefined)) {
-    throw new UsageError('select certificates with a filter; --ca ID selects all of one CA');
+    throw new UsageError({
+      problem: 'select certificates with a filter',
+      fix: '--ca ID selects all of one CA',
+    });
   }
   const options = {
     name: textOption(values, 'as'),
