@@ -74,9 +74,11 @@ export async function watchTest(run: () => unknown): Promise<void> {
     await new Promise((resolve) => process.nextTick(resolve));
     if (unexpected.size > 0) throw new Error('a test must allow each warning that it causes');
   } catch (error) {
-    // They may also be the cause of another failure.
-    if (unexpected.size > 0 && error instanceof Error)
-      error.message += ['\nfix these, or pass them to allowWarnings:', ...unexpected].join('\n');
+    // They may also be the cause of another failure. uvu would print them twice if the stack had them.
+    if (unexpected.size > 0 && error instanceof Error) {
+      const lines = [error.message, 'fix these, or pass them to allowWarnings:', ...unexpected];
+      Object.assign(error, { stack: error.stack, message: lines.join('\n') });
+    }
     throw error;
   } finally {
     isInTest = false;

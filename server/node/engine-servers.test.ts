@@ -15,7 +15,7 @@ import { until } from '../../tools/rig/until.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member, type MemberOptions } from '../testing/member.ts';
 
-allowWarnings('postgres', 'request processing failed', DATA_LOST);
+allowWarnings('TOLERATED node/journal/stamped-store.ts', 'request processing failed', DATA_LOST);
 
 type Start = (name: string, options?: Partial<MemberOptions>) => Promise<Member>;
 

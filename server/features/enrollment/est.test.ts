@@ -42,6 +42,8 @@ import {
   withEst,
 } from './testing/device.ts';
 
+allowWarnings('debug: recording');
+
 const R1: Identifier = { type: 'dns', value: 'r1.net.test' };
 const KEY = generateCaKey('ec:P-256', randomBytes);
 const DER = makeCsr({ key: KEY, names: [R1] });
@@ -79,7 +81,6 @@ function exchange(request: string): Promise<string> {
 }
 
 test('cacerts has the issuing certificate and, last, the root', async () => {
-  allowWarnings('recording', 'debug: recording');
   const files = ['cert', 'root'].map((name) =>
     readFileSync(join(node.data, `ca/${name}.pem`), 'utf8'),
   );

@@ -165,7 +165,7 @@ test('the list follows a peer that is moved, replaced and removed, and the mark 
 });
 
 test('after a refused start, a backup from before the join restores the node', async () => {
-  allowWarnings('stays as it', 'this host has no journal of this', 'cannot write its journal');
+  allowWarnings('stays as it is', 'this host has no journal of this', 'cannot write its journal');
   const first = await firstNode();
   const [backup, passphrase] = [join(first.directory, 'backup'), join(first.directory, 'phrase')];
   writeFileSync(passphrase, 'a long enough passphrase', { mode: 0o600 });
