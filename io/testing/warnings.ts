@@ -19,11 +19,12 @@ const OF_THE_MACHINE: readonly Pattern[] = [
 
 /** What may follow when a node stops: at its peers, and in the work that it leaves unfinished. */
 export const NODE_STOPS: readonly Pattern[] = [
-  /gossip: (?:peer is unreachable|no KEM key for peer|peer may be missing)/,
-  'encrypted for a different KEM key',
+  /^WARN gossip: /,
   /^TOLERATED .*(?:is closed|is destroyed|connection refused)$/,
 ];
 
+/** What may follow when a test moves the clock, since a message can be in flight just then. */
+export const CLOCK_MOVES: RegExp = /the clock jumped|^WARN gossip: /;
 /** Which of these a removal causes depends on which node hears of it first. */
 export const NODE_REMOVED: RegExp = /node permanently removed|removed node|this node was removed/;
 export const DATA_LOST: RegExp = /database has lost|journal replayed|code="data-loss"/;

@@ -1,7 +1,7 @@
 // A wall clock that stands still, for tests of the exact moment at which something ends.
 // Use it in a `fixSuite`, which restores the clocks, and set it before a node starts.
 
-import { allowWarnings } from '../../io/testing/warnings.ts';
+import { allowWarnings, CLOCK_MOVES } from '../../io/testing/warnings.ts';
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 3_600_000;
@@ -14,7 +14,7 @@ const stoppedClock = (): number => wallMs;
 
 /** The monotonic clock keeps running, and skips ahead by as much. */
 export function setClock(atMs: number): void {
-  allowWarnings('the clock jumped');
+  allowWarnings(CLOCK_MOVES);
   if (Date.now === stoppedClock && atMs > wallMs) {
     const [now, skippedMs] = [performance.now.bind(performance), atMs - wallMs];
     performance.now = () => now() + skippedMs;

@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { suite, type Test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allowWarnings } from '../../io/testing/warnings.ts';
+import { allowWarnings, CLOCK_MOVES } from '../../io/testing/warnings.ts';
 import { until } from '../../tools/rig/until.ts';
 import { runCommand } from '../cli/testing/command.ts';
 import { FileNode } from '../features/cluster/testing/file-node.ts';
@@ -49,7 +49,7 @@ export async function singleNode(settings = ''): Promise<FileNode> {
 }
 
 export function jumpClock(ms: number): void {
-  allowWarnings('the clock jumped');
+  allowWarnings(CLOCK_MOVES);
   const { now } = Date;
   Date.now = () => now() + ms;
 }
