@@ -4,7 +4,6 @@
 // consumed nothing.
 
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
-import { assert } from '../../../core/lib/assert.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import { readField } from '../../check/read-field.ts';
 import type { OperatorDecision } from '../../plan/plan.ts';
@@ -73,10 +72,8 @@ function enroll(operator: Operator, action: Action): void {
   devices.set(index, device);
   const planned = choiceIn(what, 'mistake');
   const isForTokens = planned !== undefined && TOKEN_MISTAKES.includes(planned);
-  assert(
-    planned === undefined || isForTokens === (device.tokenProfile !== undefined),
-    `the mistake "${planned}" must suit the credential of device ${index}`,
-  );
+  // A shrink can change the credential that a mistake needs.
+  if (planned !== undefined && isForTokens !== (device.tokenProfile !== undefined)) return;
   const credentialFor = (mistake: string) => passwordOrToken(operator.world, device, mistake);
   enqueue(device.tasks, (finish) => {
     const start = (): void => request(operator, device, action, credentialFor, finish);

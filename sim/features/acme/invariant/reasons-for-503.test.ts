@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Effect } from '../../../../core/modules.ts';
+import type { Effect, Input } from '../../../../core/modules.ts';
 import { History, refusal } from '../../../testing/history.ts';
 import { noteRequest } from '../client/exchange-metadata.ts';
 import { reasonsFor503 } from './reasons-for-503.ts';
@@ -84,5 +84,27 @@ for (const [events, hasReason, why] of [
     assert.is(history.findings.length, hasReason ? 0 : 1, why);
   });
 }
+
+test('an enrollment whose client has left counts towards a full queue until it ends', () => {
+  const history = new History(reasonsFor503());
+  const { throttleQueue } = history.world.options;
+  const enroll = (request: number, effects: readonly Effect[] = []) => {
+    const command = { kind: 'enroll', credential: { claims: {} } };
+    history.step(1, { kind: 'command', request, command } as Input, effects);
+  };
+  const refused = (request: number): Effect[] => {
+    return [{ kind: 'respond', request, response: refusal('enroll', 503, 'serverInternal') }];
+  };
+  for (let request = 1; request <= throttleQueue; request++) {
+    enroll(request);
+    history.step(1, { kind: 'abandon', request });
+  }
+  history.step(1, TICK, [{ kind: 'mark', name: 'a new order was queued' }]);
+  enroll(0, refused(0));
+  history.step(1, TICK, refused(1));
+  assert.is(history.findings.length, 0);
+  enroll(0, refused(0));
+  assert.is(history.findings.length, 1, 'the queue must have room again');
+});
 
 test.run();
