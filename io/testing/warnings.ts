@@ -11,7 +11,7 @@ const OF_THE_MACHINE: readonly Pattern[] = [
   'slow peer is delaying requests',
   'acknowledging writes that no peer has stored',
   /(?:peer is unreachable|no KEM key for peer).*time/,
-  // After 30 seconds, a peer should have heard of a new node.
+  // It becomes a warning if a peer takes 30 seconds to hear of a new node.
   'X-Akamu-Node-Id header rejected by peer',
   'code="disk-low"',
   /^TOLERATED .*(?:ENOTFOUND|EAI_AGAIN)/,

@@ -1,6 +1,7 @@
 // Every console page, with and without each of its filters, for each role. A page shows what it has
 // when one of its requests fails, so this test watches those requests.
 
+import { X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ROLES } from '../../core/lib/role.ts';
@@ -39,9 +40,8 @@ test.before(async () => {
     const eabKey = await post('/admin/eab', { kid: ca });
     await client.register(node, { contact: ['mailto:ops@example.com'] }, eabKey);
     for (const path of ['', '/admin/revoke', `/admin/recalls/${ca}`]) {
-      const serial = (await client.certificate([node], 'www.example.com')).url
-        .split(/[/?]/)
-        .findLast((each) => /^[\da-f]{32}$/.test(each));
+      const { pem } = await client.certificate([node], 'www.example.com');
+      const serial = new X509Certificate(pem).serialNumber;
       if (path) await post(path, path.endsWith(ca) ? { serials: [serial] } : { serial });
     }
   }

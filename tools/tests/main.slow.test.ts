@@ -44,6 +44,21 @@ test('each way for a file to fail is reported, and the other files still run', (
   assert.match(stdout, /\n1 passed, 6 failed, 0 skipped\n$/);
 });
 
+test('a test fails on a warning of Node.js, and on a failure that the server tolerates', () => {
+  const url = (file: string) => import.meta.resolve(`../../server/${file}`);
+  const { stdout } = runOn({
+    'io/node.test.ts': `test('warns', () => process.emitWarning('it is odd'));`,
+    'io/server.test.ts': `import { readBackupTime } from '${url('features/installation/backup-time.ts')}';
+const config = { ca: [], server: { clusterSecretFile: 'package.json/secret' } };
+const own = suite('own');
+own('reads', () => readBackupTime(config, 'keys'));
+own.run();`,
+  });
+  assert.match(stdout, '\nWarning: it is odd\n');
+  assert.match(stdout, '\nTOLERATED features/installation/backup-time.ts: Error: ENOTDIR');
+  assert.match(stdout, /\n0 passed, 2 failed, 0 skipped\n$/);
+});
+
 test('the summary explains skips and counts slow files, which only test:all runs', () => {
   const files = {
     'io/a.test.ts': `${PASSING} skip(test, 'the oracle', 'it is not installed');`,
