@@ -41,7 +41,7 @@ test.before(async () => {
     await client.register(node, { contact: ['mailto:ops@example.com'] }, eabKey);
     for (const path of ['', '/admin/revoke', `/admin/recalls/${ca}`]) {
       const { pem } = await client.certificate([node], 'www.example.com');
-      const serial = new X509Certificate(pem).serialNumber;
+      const serial = new X509Certificate(pem).serialNumber.toLowerCase();
       if (path) await post(path, path.endsWith(ca) ? { serials: [serial] } : { serial });
     }
   }
