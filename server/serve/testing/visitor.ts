@@ -29,8 +29,8 @@ const secureContext = createSecureContext();
 export class Visitor {
   readonly #listeners: Listeners;
   readonly #agents = new Map<string, Agent>();
-  /** The address that each connection pretends to have. */
-  readonly #peers = new Map<Socket, string | undefined>();
+  /** The port that each connection goes to, and the address that it pretends to have. */
+  readonly #peers = new Map<Socket, { port: number; address: string | undefined }>();
   #source: Source = { peer: '127.0.0.1' };
 
   constructor(listeners: Listeners) {
@@ -100,7 +100,7 @@ export class Visitor {
   #connect(listener: Listener, isTls: boolean, identity: Request['identity']): Socket {
     const { port } = this.#listeners[listener].address() as AddressInfo;
     const socket = connect({ port, host: '127.0.0.1', noDelay: true });
-    this.#peers.set(socket, this.#source.peer);
+    this.#peers.set(socket, { port, address: this.#source.peer });
     if (this.#source.proxyHeader) socket.write(this.#source.proxyHeader);
     if (!isTls) return socket;
     return connectTls({ socket, rejectUnauthorized: false, ...(identity ?? { secureContext }) });
@@ -109,11 +109,15 @@ export class Visitor {
   /** A TLS socket reads its addresses from the handle under it. That of a Unix socket has none. */
   #disguise(accepted: Socket): void {
     const { _handle: handle } = accepted as unknown as { _handle: Handle };
-    const real: { port?: number } = {};
-    handle.getpeername(real);
-    const own = [...this.#peers].findLast(([{ localPort }]) => localPort === real.port);
+    const [from, to]: [{ port?: number }, { port?: number }] = [{}, {}];
+    handle.getpeername(from);
+    handle.getsockname(to);
+    // Another connection can have the port of one that has closed, or that goes to another listener.
+    const own = [...this.#peers].findLast(([socket, { port }]) => {
+      return !socket.destroyed && socket.localPort === from.port && port === to.port;
+    });
     if (own === undefined) return;
-    const [, address] = own;
+    const [, { address }] = own;
     handle.getpeername = (found) => void Object.assign(found, address && { address });
     if (address === undefined) handle.getsockname = () => {};
   }
