@@ -19,7 +19,8 @@ import { saveBackupTime } from '../features/installation/backup-time.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import type { Task } from '../node/jobs.ts';
 import { fixSuite } from '../testing/fixes.ts';
-import { labCa, startTasks } from './testing/background.ts';
+import { labSection } from '../testing/installation.ts';
+import { startTasks } from './testing/background.ts';
 
 interface Case {
   /** Continues `[notices]`. */
@@ -195,7 +196,7 @@ async function createNode(name: string, settings = '', gossip = ''): Promise<Fil
   const node = await FileNode.create(`node_name = "${name}"\n${gossip}`);
   const url = await mailServers.getOrInsert(node, new MailServer()).listen();
   const notices = `[notices]\nsmtp_url = "${url}"\nmail_from = "ca@ca.test"\n${settings}\n`;
-  node.edit((text) => text + labCa(node) + (settings && notices));
+  node.edit((text) => text + labSection(node.data) + (settings && notices));
   return node;
 }
 

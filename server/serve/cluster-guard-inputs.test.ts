@@ -65,7 +65,7 @@ test('gossip.maxAgeMs trips its guard', () =>
 
 test('host.clock trips its guard', () =>
   withPeer({}, async (sync, node) => {
-    allowWarnings('the clock jumped', "this node's clock is wrong");
+    allowWarnings("this node's clock is wrong");
     const statuses = async (atMs: number): Promise<string> => {
       setClock(atMs);
       await sync(START_MS);

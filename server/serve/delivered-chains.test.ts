@@ -23,7 +23,13 @@ import {
   send,
 } from '../features/enrollment/testing/device.ts';
 import { Issuer, section } from '../features/enrollment/testing/issuer.ts';
-import { JANE, logIn, peopleSettings, unpack } from '../features/enrollment/testing/person.ts';
+import {
+  chainIn,
+  JANE,
+  logIn,
+  peopleSettings,
+  unpack,
+} from '../features/enrollment/testing/person.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { configOf, configText, LAB_CA, MAIN_CA } from '../testing/installation.ts';
 import { standInValidator } from '../testing/member.ts';
@@ -67,12 +73,6 @@ test.after(async () => {
 function csrFor(commonName: string): string {
   const key = generateCaKey('ec:P-256', randomBytes);
   return Buffer.from(makeCsr({ key, names: [], commonName })).toString('base64');
-}
-
-function chainIn(pem: string): X509Certificate[] {
-  return pem
-    .match(/-----BEGIN CERT.*?END CERTIFICATE-----/gs)!
-    .map((each) => new X509Certificate(each));
 }
 
 /** Without a profile, the order goes to the CA's own directory. */

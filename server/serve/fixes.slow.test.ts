@@ -32,7 +32,7 @@ for (const [name, days] of [
 }
 
 test('a clock that has jumped', async () => {
-  allowWarnings('clock confirmed', 'clock-untrusted', 'the clock jumped');
+  allowWarnings('clock confirmed', 'clock-untrusted');
   const node = await (await singleNode()).start();
   jumpClock(2 * DAY_MS);
   await followFix(node, 'clock-untrusted', 'akamu node confirm-clock');

@@ -15,7 +15,7 @@ import { fixSuite } from '../testing/fixes.ts';
 import type { Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
 
-allowWarnings('access denied', 'clock-untrusted', 'login failed', 'the clock jumped');
+allowWarnings('access denied', 'clock-untrusted', 'login failed');
 
 /** `status` shows that the request took the intended path. */
 type Request = Sent & { readonly path: string; readonly status?: number };

@@ -22,7 +22,8 @@ import { FILE_CA, SYSTEM_CA } from '../features/own-tls/testing/identities.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { pathsOn } from '../testing/distinct-host.ts';
 import { fixSuite, singleNode, skipTime } from '../testing/fixes.ts';
-import { labCa, startTasks } from './testing/background.ts';
+import { labSection } from '../testing/installation.ts';
+import { startTasks } from './testing/background.ts';
 import { handshakes, keyOf, UNVERIFIED } from './testing/dated-ca.ts';
 
 const STAGES = ['while running', 'at a reload', 'at the start'] as const;
@@ -208,7 +209,7 @@ async function issue(node: FileNode, ca: string) {
 
 async function createNode(): Promise<FileNode> {
   const node = await withEst(await singleNode());
-  node.edit((text) => text.replace(/^(key|cert)_file.*/gm, '') + labCa(node));
+  node.edit((text) => text.replace(/^(key|cert)_file.*/gm, '') + labSection(node.data));
   return node;
 }
 

@@ -12,8 +12,7 @@ export const BASE_URL = 'https://acme.test';
 /** The IDs of the default CA, and of the other one. */
 export const [MAIN_CA, LAB_CA] = ['main', 'lab'];
 
-const CAS = `
-[[ca]]
+const LAB = `
 id = "${LAB_CA}"
 require_profile = false
 key_type = "ed25519"
@@ -22,8 +21,9 @@ ca_validity_years = 7
 common_name = "Lab CA"
 organization = "Example Lab"
 crl_next_update_secs = 7200
+`;
 
-[[ca]]
+const MAIN = `
 id = "${MAIN_CA}"
 is_default = true
 key_type = "ec:P-384"
@@ -65,23 +65,29 @@ lockout_duration_secs = 1500
 denied_names = ["denied.test"]
 `;
 
+function withFiles(section: string, folder: string): TomlTable {
+  const files = { key_file: join(folder, 'key.pem'), cert_file: join(folder, 'cert.pem') };
+  return { ...parse(section), ...files };
+}
+
+/** The section of the other CA, for a config file that has only a default CA. */
+export function labSection(directory: string): string {
+  return stringify({ ca: [withFiles(LAB, join(directory, LAB_CA))] });
+}
+
 /**
  * The file of all members of a directory. `settings` continues the default CA's section, and
  * overrides the values above, as do the sections in `more`. Further CAs replace the other CA.
  */
 export function configText(directory: string, settings = '', more = ''): string {
-  const filesIn = (folder: string) => ({
-    key_file: join(directory, folder, 'key.pem'),
-    cert_file: join(directory, folder, 'cert.pem'),
-  });
-  const [lab, main] = parse(CAS)['ca'] as TomlTable[];
+  const main = withFiles(MAIN, join(directory, 'ca'));
   const { ca, ...sections } = parse(`[[ca]]\n${settings}`);
   const [own, ...further] = ca as TomlTable[];
-  const others = further.length > 0 ? further : [{ ...lab, ...filesIn(LAB_CA) }];
+  const others = further.length > 0 ? further : [withFiles(LAB, join(directory, LAB_CA))];
   const file = parse(SETTINGS);
   for (const [name, section] of [sections, parse(more)].flatMap(Object.entries))
     file[name] = Object.assign({}, file[name], section);
-  return stringify({ ...file, ca: [...others, { ...main, ...filesIn('ca'), ...own }] });
+  return stringify({ ...file, ca: [...others, { ...main, ...own }] });
 }
 
 export function configOf(directory: string, settings = ''): Config {

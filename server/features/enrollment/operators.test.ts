@@ -119,7 +119,7 @@ test('a recall says that it cannot notify a device, and notices its renewal', as
 });
 
 test('a device that stops renewing becomes overdue, until it renews', async () => {
-  allowWarnings('certificates-overdue', 'clock-untrusted', 'the clock jumped');
+  allowWarnings('certificates-overdue', 'clock-untrusted');
   const node = await estNode();
   const device = await new Device('r1.net.test').enroll(node, await createKey(node));
   assert.is(await finding(node, 'certificates-overdue'), undefined);

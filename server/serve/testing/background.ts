@@ -6,12 +6,6 @@ import type { OperatorSide } from '../../node/engine.ts';
 import type { ClusterTask, Task } from '../../node/jobs.ts';
 import { BackgroundTasks } from '../tasks.ts';
 
-/** The section of a second CA. */
-export function labCa({ data }: FileNode): string {
-  const files = `key_file = "${data}/lab/key.pem"\ncert_file = "${data}/lab/cert.pem"`;
-  return `[[ca]]\nid = "lab"\nrequire_profile = false\n${files}\n`;
-}
-
 /** The intervals that `first` and the tasks set fire only at `tick`, which waits for the jobs. */
 export async function startTasks(node: FileNode, first?: () => unknown) {
   const real = setInterval;

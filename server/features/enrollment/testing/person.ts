@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import * as assert from 'uvu/assert';
+import { parseCertificates } from '../../../ca/files/read.ts';
 import { configAt } from '../../../cli/testing/node-directory.ts';
 import type { FileNode } from '../../cluster/testing/file-node.ts';
 
@@ -62,6 +63,10 @@ export async function logIn(node: FileNode, path?: string): Promise<Page> {
   return end(node, await begin(node, path));
 }
 
+export function chainIn(pem: string): X509Certificate[] {
+  return parseCertificates(pem).map(({ der }) => new X509Certificate(der));
+}
+
 /** The contents of the file on a page, as OpenSSL reads them with the page's password. */
 export function unpack({ status, text }: Page) {
   assert.is(status, 200, text);
@@ -69,7 +74,6 @@ export function unpack({ status, text }: Page) {
   const password = /class="value">([^<]+)/.exec(text)![1]!;
   const args = ['pkcs12', '-nodes', '-passin', `pass:${password}`];
   const pem = execFileSync('openssl', args, { input: Buffer.from(file, 'base64') }).toString();
-  const blocks = pem.match(/-----BEGIN CERTIFICATE.*?END CERTIFICATE-----/gs)!;
-  const chain = blocks.map((block) => new X509Certificate(block));
+  const chain = chainIn(pem);
   return { file, password, pem, chain, leaf: chain[0]! };
 }
