@@ -29,7 +29,8 @@ test.before.each(() => {
 
 /** Runs the program, and returns what Node.js reports about its cache. */
 function run(variables: Record<string, string> = {}): 'hit' | 'miss' | 'off' {
-  const env = { NODE_DEBUG_NATIVE: 'COMPILE_CACHE', ...variables };
+  // Node.js passes NODE_V8_COVERAGE on even to a child with its own `env`, and then uses no cache.
+  const env = { NODE_DEBUG_NATIVE: 'COMPILE_CACHE', NODE_V8_COVERAGE: '', ...variables };
   const options = { env, encoding: 'utf8' } as const;
   const { status, stdout, stderr } = spawnSync(process.execPath, [`${program}/main.js`], options);
   assert.is(status, 0, stderr);
