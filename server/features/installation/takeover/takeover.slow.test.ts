@@ -141,7 +141,10 @@ test('a missing or wrong password is reported with the file and the flag', async
   const message = /intermediate_ca_key: .*--from-password-file/;
   assertRefused(await init(), message);
   assertRefused(await init(...passwordOption('root')), message);
-  assertRefused(await initWith(['a', 'b', 'c']), 'the password that you typed');
+  // In the legacy format, the rest of the message depends on the key file's random IV.
+  const typed = await initWith(['a', 'b', 'c', 'issuing-password']);
+  assertRefused(typed, message);
+  assert.is(typed.asked.length, 3);
   assertRefused(await initWith([]), message);
 });
 
