@@ -8,6 +8,7 @@ import { join } from 'node:path';
 export interface CertifyOptions {
   /** The name of the issuer. Default: self-signed. */
   readonly by?: string;
+  /** Default: 1,000 for a root, and one less at each level below, so that a parent ends last. */
   readonly days?: number;
   /** Lines of an OpenSSL extension section. They override the defaults of the same name. */
   readonly extensions?: readonly string[];
@@ -25,6 +26,8 @@ const CA_EXTENSIONS = [
 
 export class OpensslPki {
   readonly directory: string;
+  /** How many CAs are above each certificate, by name. */
+  readonly #depths = new Map<string, number>();
 
   constructor(directory: string) {
     this.directory = directory;
@@ -37,7 +40,10 @@ export class OpensslPki {
 
   /** Creates the CA certificate NAME.pem, and returns its PEM. */
   certify(name: string, options: CertifyOptions = {}): string {
-    const { by, days = 1000, extensions = [], csr = `${name}.csr`, serial } = options;
+    const { by, extensions = [], csr = `${name}.csr`, serial } = options;
+    const depth = by === undefined ? 0 : (this.#depths.get(by) ?? 0) + 1;
+    const days = options.days ?? 1000 - depth;
+    this.#depths.set(name, depth);
     if (options.csr === undefined) {
       const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
       const subject = ['-subj', `/C=CH/O=Example/CN=${name}`];
