@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { accessSync, constants, existsSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { atExit } from '../rig/scope.ts';
+import { atExit, killGroup } from '../rig/scope.ts';
 import { TransientError } from '../rig/verdict.ts';
 import { failedTransiently } from './failures.ts';
 
@@ -96,12 +96,13 @@ function run(
   ending?: AbortSignal,
 ): Promise<ProgramRun> {
   const env = { PATH: process.env['PATH'] ?? '', LANG: 'C.UTF-8', ...environment };
-  const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
-  const forget = atExit(() => child.kill('SIGKILL'));
+  const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
+  // Its whole process group, since a server's workers would keep the pipes open.
+  const kill = atExit(() => killGroup(child.pid!));
   let hitTimeLimit = false;
   const timer = setTimeout(() => {
     hitTimeLimit = true;
-    child.kill('SIGKILL');
+    kill();
   }, TIME_LIMIT_MS);
   ending?.addEventListener('abort', () => child.kill('SIGTERM'));
   let output = '';
@@ -115,7 +116,7 @@ function run(
     child.once('error', reject);
     child.once('close', (code) => {
       clearTimeout(timer);
-      forget();
+      kill();
       resolve({ code: code ?? undefined, output, hitTimeLimit });
     });
   });

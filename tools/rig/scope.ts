@@ -20,6 +20,15 @@ export function atExit(undo: Undo): Undo {
   };
 }
 
+/** Ends a child that was spawned with `detached`, and all that it has started. */
+export function killGroup(id: number): void {
+  try {
+    process.kill(-id, 'SIGKILL');
+  } catch {
+    // Every process of the group has ended.
+  }
+}
+
 function watch(): void {
   if (watching) return;
   watching = true;

@@ -1,7 +1,14 @@
 // Web servers that get their own certificates: they run until they have one, answer the challenges
 // themselves, and are then stopped. Invariant: none outlives its visit.
 
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freeStablePorts } from '../../rig/ports.ts';
@@ -65,6 +72,8 @@ async function apache(visit: Visit): Promise<string> {
     chmodSync(path, 0o755);
   }
   mkdirSync(join(home, 'md'), { mode: 0o755 });
+  // That user cannot enter the CA's directory.
+  copyFileSync(trustFile, join(home, 'akamu.crt'));
   const modules = ['mpm_event', 'authz_core', 'ssl', 'md'].map(
     (module) => `LoadModule ${module}_module /usr/lib/apache2/modules/mod_${module}.so`,
   );
@@ -83,7 +92,7 @@ async function apache(visit: Visit): Promise<string> {
     `Listen 127.0.0.1:${port}`,
     `MDStoreDir ${home}/md`,
     `MDCertificateAuthority ${directoryUrl}`,
-    `MDCACertificateFile ${trustFile}`,
+    `MDCACertificateFile ${home}/akamu.crt`,
     'MDCertificateAgreement accepted',
     'MDContactEmail admin@example.test',
     `MDPortMap http:${httpPort} https:-`,

@@ -7,7 +7,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { atExit } from '../../rig/scope.ts';
+import { atExit, killGroup } from '../../rig/scope.ts';
 import type { Result } from '../search.ts';
 import { protectHost } from './protect-host.ts';
 
@@ -63,12 +63,4 @@ async function failureOf(
   if (code === null) return 'the tests did not end';
   const text = stripVTControlCharacters(output).trimEnd();
   return / FAIL +(.*)/.exec(text)?.[1] ?? text.split('\n').at(-1);
-}
-
-function killGroup(id: number): void {
-  try {
-    process.kill(-id, 'SIGKILL');
-  } catch {
-    // Every process of the group has ended.
-  }
 }
