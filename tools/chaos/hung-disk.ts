@@ -1,7 +1,7 @@
 // A disk that hangs, without a compiler or root. A node preloads this module; while a marker file
 // exists, each SQLite commit blocks its thread in a system call, as a hung fsync does. Reads work
 // until they queue up behind a commit, and `worker.terminate()` cannot interrupt the wait.
-// It changes the driver, because the program's bundle has its own copy of the store.
+// It patches better-sqlite3, because the program's bundle has its own copy of the store.
 
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';

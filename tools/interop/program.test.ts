@@ -22,7 +22,7 @@ test('the time limit also ends the workers of a program', async () => {
   );
   reachLimit();
   assert.match(await outcome, 'was killed after');
-  assert.not.ok(existsSync(survived));
+  assert.not.ok(existsSync(survived), 'the worker must end with the program');
 });
 
 test.run();

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 export interface CertifyOptions {
   /** The name of the issuer. Default: self-signed. */
   readonly by?: string;
-  /** Default: 1,000 for a root, and one less at each level below, so that a parent ends last. */
+  /** Default: 1,000, less one for each CA above. With equal days, a parent may end a second earlier. */
   readonly days?: number;
   /** Lines of an OpenSSL extension section. They override the defaults of the same name. */
   readonly extensions?: readonly string[];

@@ -12,6 +12,7 @@ import { OpensslPki } from '../../../tools/rig/openssl-pki.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { openTestbed } from '../../../tools/rig/testbed.ts';
 import { runCommand } from '../../cli/testing/command.ts';
+import { labSection } from '../../testing/installation.ts';
 import { runOn } from '../ca/testing/command.ts';
 import type { ShownFinding } from '../overview/schemas.ts';
 
@@ -68,11 +69,6 @@ const codes = async () => (await findings()).map(({ code }) => code);
 async function listedBy({ command }: ShownFinding): Promise<readonly string[]> {
   const { items } = JSON.parse(await run(`${command!.replace('akamu ', '')} --json`));
   return items.map(({ serial }: { serial: string }) => serial);
-}
-
-function labSection(): string {
-  const files = `key_file = "${pki.path('lab/key.pem')}"\ncert_file = "${pki.path('lab/cert.pem')}"`;
-  return `[[ca]]\nid = "lab"\nrequire_profile = false\n${files}\n`;
 }
 
 const setOcspUrl = (url: string) =>
@@ -178,7 +174,7 @@ test('an imported issuer URL is a warning while it serves another CA', async () 
   await run('cert vouch --yes');
   assert.match(await ocspStatus('bob.pem'), ': good');
   assert.equal(await codes(), []);
-  edit('[[ca]]', `${labSection()}is_default = true\n[[ca]]`);
+  edit('[[ca]]', `${labSection(pki.directory)}is_default = true\n[[ca]]`);
   await restart();
   assert.match(await ocspStatus('bob.pem'), 'unauthorized');
   const [finding] = await findings();
@@ -258,7 +254,7 @@ test('a CRL listener that is removed is a warning before the restart, and a find
 });
 
 test('the certificates of a removed CA are found in a database that has no index of groups', async () => {
-  const lab = labSection();
+  const lab = labSection(pki.directory);
   edit('[[ca]]', `${lab}[[ca]]\nis_default = true`);
   await node.start();
   await issue('bench', ' --ca lab');

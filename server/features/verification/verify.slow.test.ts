@@ -148,7 +148,7 @@ test("the expiries are those of the longest-lasting chain, and of the root's CRL
   const verdict = await judge({ intermediates: ['brief', 'int'] }).verdict;
   const expiries = verdict.outcome === 'ok' ? verdict.expiries : [];
   const days = expiries.map(({ untilMs }) => Math.round((untilMs - Date.now()) / DAY_MS));
-  assert.equal(days, [1000, 1000, 500]);
+  assert.equal(days, [999, 1000, 500]);
 });
 
 test('a revoked certificate must be on its CRL, with or without a URL or a valid chain', async () => {

@@ -11,6 +11,7 @@ import { createDatabase, DATABASE_KINDS, missingFor } from '../../../../tools/ri
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import { configAt } from '../../../cli/testing/node-directory.ts';
+import { labSection } from '../../../testing/installation.ts';
 import { FileNode } from '../testing/file-node.ts';
 
 allowWarnings('no server is listening', 'shared settings differ between nodes');
@@ -53,10 +54,6 @@ function reload({ server }: FileNode): readonly (readonly string[])[] {
   return [Object.keys(reloaded.changed), reloaded.needRestart];
 }
 
-function secondCa({ data }: FileNode): string {
-  return `[[ca]]\nid = "lab"\nkey_file = "${data}/lab/key.pem"\ncert_file = "${data}/lab/cert.pem"\n`;
-}
-
 for (const kind of DATABASE_KINDS) {
   skipIf(test, missingFor(kind))(
     `${kind}: a member creates a CA only once it has data`,
@@ -74,12 +71,12 @@ for (const kind of DATABASE_KINDS) {
         await node.launch();
         await node.stop();
         const { text } = node;
-        node.edit(() => text + secondCa(node));
+        node.edit(() => text + labSection(node.data));
         await refusesToStart(node, NO_CA);
         node.edit(() => text);
         await first.start();
         await (await node.start()).stop();
-        node.edit(() => text + secondCa(node));
+        node.edit(() => text + labSection(node.data));
         assert.is((await node.run('ca', 'create', '--ca', 'lab')).code, 0);
         assert.ok((await node.start()).server.authorities.has('lab'));
       } finally {
