@@ -44,6 +44,8 @@ export async function startBalancer(
       cert: readFileSync(identity.certificateFile),
       key: readFileSync(identity.keyFile),
       keepAlive: true,
+      // certbot fails if an idle connection closes just as it sends the next request.
+      keepAliveTimeout: 120_000,
     },
     (incoming, outgoing) => {
       const chunks: Buffer[] = [];
